@@ -79,6 +79,11 @@ internal static class StateScan
         return sql.Length > 0 && (sql[0] | 0x20) is 's' or 'f' or 'v' or 'b' or 'r' or 'e';
     }
 
+    /// <summary>A plain statement that may take a value from a sequence: it writes, or calls a function.</summary>
+    /// <param name="calls">False if the text is known to call no function.</param>
+    internal static bool MayDraw(ReadOnlySpan<byte> sql, bool calls = true) =>
+        !OnlyReads(sql) || (calls && sql.Contains((byte)'('));
+
     /// <summary>The text continues pg_temp or pg_prepared_statements after the first letter.</summary>
     private static bool IsOfInterest(ReadOnlySpan<byte> rest) =>
         Begins(rest, "g_temp"u8) || Begins(rest, "g_prepared_s"u8);

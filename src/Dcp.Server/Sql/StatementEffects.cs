@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Dcp.Server.Sql;
 
 /// <summary>Reads statements word by word, for <see cref="StateScan"/>.</summary>
@@ -51,9 +53,10 @@ internal static class StatementEffects
             return StateEffects.Ends;
         if (reader.Is("do"u8) || reader.Is("call"u8) || reader.Is("explain"u8))
         {
-            return names?.AddMentioned(reader.Rest) == false
-                ? StateEffects.Unknown | StateEffects.HiddenName
-                : StateEffects.Unknown;
+            var effects = StateEffects.Unknown;
+            if (names?.AddMentioned(reader.Rest) == false)
+                effects |= StateEffects.HiddenName;
+            return MentionsRecall(reader.Rest) ? effects | StateEffects.Recalls : effects;
         }
 
         if (reader.Is("use"u8))
@@ -61,6 +64,14 @@ internal static class StatementEffects
         if (reader.Is("create"u8) && MakesFunction(reader))
             names?.AddOfFunction(reader.Rest);
         return StateEffects.None;
+    }
+
+    /// <summary>Searches strings too, because the body of a DO block is one.</summary>
+    private static bool MentionsRecall(ReadOnlySpan<byte> sql)
+    {
+        var text = Encoding.UTF8.GetString(sql);
+        return text.Contains("currval", StringComparison.OrdinalIgnoreCase)
+            || text.Contains("lastval", StringComparison.OrdinalIgnoreCase);
     }
 
     private static bool MakesFunction(SqlReader reader)

@@ -60,10 +60,10 @@ internal sealed class Statement
     /// <summary>The text without its values.</summary>
     internal KnownShape Shape => field ??= KnownShape.Of(Body);
 
-    /// <summary>The statement does not write to a table.</summary>
-    internal bool OnlyReads => _onlyReads ??= StateScan.IsPlain(Body) && StateScan.OnlyReads(Body);
+    /// <summary>The statement may take a value from a sequence.</summary>
+    internal bool MayDraw => _mayDraw ??= !StateScan.IsPlain(Body) || StateScan.MayDraw(Body);
 
-    private bool? _onlyReads;
+    private bool? _mayDraw;
 
     /// <summary>The possible effects of the functions, views and tables that the statement names.</summary>
     internal StateEffects NamedFor(SideEffects names)

@@ -105,6 +105,8 @@ internal sealed record ServerPassage(
         if (!server.HasConnectQuery)
             server.Accepted();
         server.TakenOver(Age, Parameters);
+        if (isFree)
+            server.SequencesOf = ServerConnection.SeveralClients;
         server.Member = member;
         if (member is null)
             server.CloseNeeded = "its host is not configured any more";

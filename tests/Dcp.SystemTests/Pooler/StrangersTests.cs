@@ -1,6 +1,5 @@
 using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.Support;
-using Dcp.SystemTests.Wire;
 using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
@@ -135,45 +134,5 @@ public sealed class StrangersTests(PostgresFixture postgres)
             Assert.Equal(zone, client.Parameters["TimeZone"]);
             Assert.Equal([zone], await client.AskAsync("show timezone"));
         }
-    }
-
-    [Theory]
-    [InlineData("select currval('numbers')", false)]
-    [InlineData("select lastval()", false)]
-    [InlineData("select currval('numbers')", true)]
-    [InlineData("select lastval()", true)]
-    public async Task Nobody_gets_the_number_that_another_client_has_drawn(string question, bool extended)
-    {
-        var database = await postgres.CreateDatabaseAsync();
-        await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-        {
-            await admin.ExecuteAsync("create sequence numbers; create table t(id int default nextval('numbers'))");
-            await admin.ExecuteAsync("grant all on sequence numbers to public; grant all on t to public");
-        }
-
-        await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
-        );
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-        Assert.Equal(["1"], await AskAsync(one, "insert into t default values returning id"));
-        Assert.Equal(["1"], await AskAsync(one, question));
-        Assert.StartsWith("error 55000", Assert.Single(await AskAsync(two, question)), StringComparison.Ordinal);
-
-        Assert.Equal(["2"], await AskAsync(two, "select nextval('numbers')"));
-        Assert.StartsWith("error 55000", Assert.Single(await AskAsync(one, question)), StringComparison.Ordinal);
-
-        // Within a transaction no other client can use the server.
-        await AskAsync(one, "begin");
-        Assert.Equal(["3"], await AskAsync(one, "insert into t default values returning id"));
-        Assert.Equal(["3"], await AskAsync(one, question));
-        await AskAsync(one, "commit");
-
-        Task<List<string>> AskAsync(RawClient client, string sql) =>
-            client.AskAsync(
-                extended
-                    ? Request.Of(sql, 1, Say.Parse("", sql), Say.Bind(""), Say.Execute, Say.Sync)
-                    : Request.Query(sql)
-            );
     }
 }

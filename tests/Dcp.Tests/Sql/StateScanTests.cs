@@ -124,6 +124,7 @@ public sealed class StateScanTests
     [InlineData("close c", "Ends")]
     [InlineData("drop table a", "Ends")]
     [InlineData("do $$begin perform 1; end$$", "Unknown")]
+    [InlineData("do $$begin perform LastVal(); end$$", "Unknown, Recalls")]
     [InlineData("call p()", "Unknown")]
     [InlineData("explain analyze create temp table a as select 1", "Unknown")]
     [InlineData("select set_config('a', 'b', false)", "Settings")]

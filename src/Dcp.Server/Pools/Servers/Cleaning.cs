@@ -20,15 +20,19 @@ internal static class Cleaning
 
     private const string Session =
         "RESET SESSION AUTHORIZATION;RESET ROLE;RESET ALL;CLOSE ALL;UNLISTEN *;"
-        + "SELECT pg_catalog.pg_advisory_unlock_all();DISCARD SEQUENCES;DISCARD TEMP;";
+        + "SELECT pg_catalog.pg_advisory_unlock_all();DISCARD TEMP;";
 
     private const string Prepared =
         "SELECT name::pg_catalog.text,''::pg_catalog.text FROM pg_catalog.pg_prepared_statements WHERE from_sql";
 
     /// <summary>Cleans the server. Returns an error if it can no longer be used; otherwise null.</summary>
-    internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
+    /// <param name="keepsSequences">The last client is still connected, and may ask for the sequence value that it has
+    /// just taken. <see cref="ServerConnection.SequencesOf"/> keeps the value from other clients.</param>
+    internal static async Task<ErrorFields?> RunAsync(ServerConnection server, bool keepsSequences = false)
     {
-        var error = server.IsCockroach ? await CockroachCleaning.RunAsync(server) : await RunOnPostgresAsync(server);
+        var error = server.IsCockroach
+            ? await CockroachCleaning.RunAsync(server)
+            : await RunOnPostgresAsync(server, keepsSequences);
         if (error is not null || !server.IsUsable)
             return error ?? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync");
         server.Cleaned();
@@ -39,11 +43,12 @@ internal static class Cleaning
     /// Gives the server back, after a cleaning if that is needed, and after a question about the database's functions
     /// and views if that is due. A server that cannot be cleaned is closed.
     /// </summary>
-    internal static async Task ReturnAsync(ServerConnection server, bool isNeeded)
+    /// <param name="keepsSequences">As for <see cref="RunAsync"/>.</param>
+    internal static async Task ReturnAsync(ServerConnection server, bool isNeeded, bool keepsSequences)
     {
         var pool = server.Pool;
         pool.Testing(server);
-        var error = isNeeded ? await RunAsync(server) : null;
+        var error = isNeeded ? await RunAsync(server, keepsSequences) : null;
         if (error is not null)
             pool.Discard(server, $"session could not be cleaned: {error.Message}");
         else if (pool.Database.Effects.IsDue(pool, server.Reactor.Now) && !await pool.Database.Effects.AskAsync(server))
@@ -84,6 +89,7 @@ internal static class Cleaning
         if (query == DiscardAll)
         {
             server.Cleaned();
+            server.SequencesOf = 0;
             return null;
         }
 
@@ -93,13 +99,16 @@ internal static class Cleaning
         return null;
     }
 
-    private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server)
+    private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepsSequences)
     {
         // The next client's random() must not follow from another client's setseed().
         var seed = RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0;
         var own = server.Own.ChangesFrom(ParameterValues.Empty);
-        var sql = $"{Session}SELECT pg_catalog.setseed({seed:F6});{own}{Prepared}";
+        var sequences = keepsSequences ? "" : "DISCARD SEQUENCES;";
+        var sql = $"{Session}{sequences}SELECT pg_catalog.setseed({seed:F6});{own}{Prepared}";
         var answer = await ServerQuery.AskAsync(server, sql);
+        if (!keepsSequences)
+            server.SequencesOf = 0;
         StringBuilder removal = new();
         // The earlier function calls return rows with one column.
         foreach (var row in answer.Rows)

@@ -58,7 +58,7 @@ internal sealed partial class ServerConnection
             Parameters = Pool.LoggedIn(Welcome, Own, Parameters);
     }
 
-    /// <summary>Notes that the session has no state of any client any more.</summary>
+    /// <summary>Notes that the session has no state of any client any more, except for sequence values.</summary>
     internal void Cleaned()
     {
         ForgetUnreported();
@@ -68,7 +68,6 @@ internal sealed partial class ServerConnection
             Parameters = Pool.Initial;
         Prepared = PreparedTexts.Empty;
         Channels = ChannelSet.Empty;
-        SequencesOf = 0;
     }
 
     internal bool HasConnectQuery => Pool.Database.Config.ConnectQuery is { Length: > 0 };

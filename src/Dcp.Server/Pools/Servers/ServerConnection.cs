@@ -18,6 +18,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>PgBouncer's words for a server that has ended without a reason.</summary>
     internal const string Crashed = "server conn crashed?";
 
+    /// <summary>The value of <see cref="SequencesOf"/> after several clients, or unknown ones.</summary>
+    internal const long SeveralClients = -1;
+
     private readonly Reactor _firstReactor;
     private string? _cutFor;
 
@@ -63,7 +66,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     /// <summary>
     /// The id of the only client that has used the server since its last DISCARD SEQUENCES, and so may have taken
-    /// values from sequences; 0 for none, -1 for several.
+    /// values from sequences; 0 for none, or <see cref="SeveralClients"/>.
     /// </summary>
     internal long SequencesOf { get; set; }
 
@@ -124,7 +127,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     {
         (LinkedTo, RequestedAt) = (client, requestedAt);
         if (SequencesOf != client)
-            SequencesOf = SequencesOf == 0 ? client : -1;
+            SequencesOf = SequencesOf == 0 ? client : SeveralClients;
     }
 
     /// <summary>Drops notifications that arrived between two clients and are for neither.</summary>

@@ -13,10 +13,10 @@ internal static class SequenceMemory
 {
     /// <summary>The server has to forget the values of other clients before it runs this statement.</summary>
     internal static bool Wants(ClientSession session, ServerConnection server, StateEffects effects) =>
-        (effects & StateEffects.Recalls) != 0
-        && server.SequencesOf != session.Id
+        server.SequencesOf != session.Id
         // A value that the client has taken in this lease hides the others.
-        && session.FollowedState is { HasDrawn: false }
+        && session.FollowedState is { HasDrawn: false } state
+        && (state.WithPrepared(effects) & StateEffects.Recalls) != 0
         && server.Replies.Status != TransactionStatus.Failed;
 
     /// <summary>

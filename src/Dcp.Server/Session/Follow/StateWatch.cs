@@ -125,7 +125,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         }
 
         var effects = EffectsOf(sql, whole: true);
-        Writes(true);
+        Draws(true);
         Locks(StateScan.NamesAdvisoryLock(sql));
         var sole = SoleOf(effects, sql);
         Ran(sole is null ? effects | Named(sql, isPlain: false) : effects, sole);
@@ -135,7 +135,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     /// <param name="calls">It may call functions.</param>
     internal void SeePlain(ReadOnlySpan<byte> sql, bool calls)
     {
-        Writes(!StateScan.OnlyReads(sql));
+        Draws(StateScan.MayDraw(sql, calls));
         Locks(calls && StateScan.NamesAdvisoryLock(sql));
         Ran(Named(sql, isPlain: true));
     }
@@ -222,8 +222,8 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         AdvisoryLocks.Add(session, this);
     }
 
-    /// <summary>Notes a statement that may write to a table, and so may take a value from a sequence.</summary>
-    internal void Writes(bool mayWrite) => HasDrawn |= mayWrite;
+    /// <summary>Notes whether a statement may take a value from a sequence.</summary>
+    internal void Draws(bool mayDraw) => HasDrawn |= mayDraw;
 
     /// <summary>Notes the Bind of a prepared statement.</summary>
     internal void Ran(Statement statement)
@@ -232,7 +232,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         var effects = statement.EffectsFor(session.Host.CustomNames);
         if (effects != StateEffects.None && HasBackslashes)
             effects = StateEffects.Unknown;
-        Writes(!statement.OnlyReads);
+        Draws(statement.MayDraw);
         Ran(effects | known.Doubt | statement.NamedFor(known.Names));
     }
 
@@ -246,13 +246,16 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         // A statement that was prepared by SQL cannot prepare others.
         if ((effects & StateEffects.Prepares) != 0)
             _prepared |= effects & ~StateEffects.Prepares;
-        if ((effects & StateEffects.Executes) != 0)
-            effects |= _prepared;
+        effects = WithPrepared(effects);
         if ((effects & Renames) != 0)
             _renamings++;
         Seen |= effects;
         _doubt |= effects & Doubtful;
     }
+
+    /// <summary>Adds the effects of the statements that were prepared by SQL, if a text executes one.</summary>
+    internal StateEffects WithPrepared(StateEffects effects) =>
+        (effects & StateEffects.Executes) != 0 ? effects | _prepared : effects;
 
     internal StateEffects TakeSeen()
     {

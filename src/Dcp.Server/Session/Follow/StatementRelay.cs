@@ -420,7 +420,7 @@ internal sealed class StatementRelay(ClientSession session)
             BoundDeallocates = _unnamed.Deallocates;
             if (BoundDeallocates is not null)
                 Ensure(server, Statement.Duplicate);
-            session.FollowedState?.Writes(!_unnamed.OnlyReads);
+            session.FollowedState?.Draws(_unnamed.MayDraw);
             session.FollowedState?.Locks(_unnamed.Locks);
             if (server.Replies.IsBatchOpen)
                 Mine.UsedAtOnce();

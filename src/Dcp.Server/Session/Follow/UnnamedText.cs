@@ -5,7 +5,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>The effects of a client's unnamed statement. Each Bind has the same ones.</summary>
 /// <param name="IsPlain">As <see cref="StateScan.IsPlain"/>.</param>
-/// <param name="OnlyReads">The statement writes to no table.</param>
+/// <param name="MayDraw">The statement may take a value from a sequence.</param>
 /// <param name="Locks">The statement names an advisory lock function.</param>
 /// <param name="TakesAll">The statement may deallocate all statements.</param>
 /// <param name="Sole">The setting that the statement changes, if it does nothing else.</param>
@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 /// <param name="Mentions">Names of prepared statements in the text.</param>
 internal readonly record struct UnnamedText(
     bool IsPlain,
-    bool OnlyReads,
+    bool MayDraw,
     bool Locks,
     bool TakesAll,
     StateEffects Effects,
@@ -38,7 +38,7 @@ internal readonly record struct UnnamedText(
             effects |= watch.Named(afterName, isPlain);
         return new UnnamedText(
             isPlain,
-            isPlain && StateScan.OnlyReads(afterName),
+            !isPlain || StateScan.MayDraw(afterName),
             StateScan.NamesAdvisoryLock(afterName),
             !isPlain && SqlText.MayTakeAllStatements(afterName),
             effects,

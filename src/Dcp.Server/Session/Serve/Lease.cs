@@ -250,7 +250,10 @@ internal sealed class Lease(ClientSession session)
                 server.LogName
             );
         else if (need == CleaningNeed.Clean || IsLookDue(server))
-            _ = session.Host.Log.WatchAsync(Cleaning.ReturnAsync(server, need == CleaningNeed.Clean), server.LogName);
+            _ = session.Host.Log.WatchAsync(
+                Cleaning.ReturnAsync(server, need == CleaningNeed.Clean, keepsSequences: !isLeaving),
+                server.LogName
+            );
         else
             server.Pool.Return(server);
     }

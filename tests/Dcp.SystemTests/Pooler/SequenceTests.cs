@@ -1,0 +1,115 @@
+using Dcp.SystemTests.Isolation;
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Wire;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>currval and lastval return the client's own number or an error, on a server that clients share.</summary>
+public sealed class SequenceTests(PostgresFixture postgres)
+{
+    private const string Undefined = "error 55000";
+
+    /// <summary>The trigger of <c>watched</c> may change the session, so dcp cleans the server after it.</summary>
+    private const string Schema = """
+        create sequence numbers;
+        create table plain(id int default nextval('numbers'));
+        create table watched(id int default nextval('numbers'));
+        create function note() returns trigger language plpgsql
+            as $$begin perform set_config('app.seen', 'yes', false); return new; end$$;
+        create trigger note before insert on watched for each row execute function note();
+        create function draw() returns bigint language sql as $$select nextval('numbers')$$
+        """;
+
+    public static MatrixTheoryData<string, string, bool> Questions =>
+        new(["plain", "watched"], ["select currval('numbers')", "select lastval()"], [false, true]);
+
+    [Theory]
+    [MemberData(nameof(Questions))]
+    public async Task No_client_gets_the_number_that_another_client_has_drawn(
+        string table,
+        string question,
+        bool extended
+    )
+    {
+        var database = await CreateAsync();
+        await using var pooler = await StartAsync();
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        var insert = $"insert into {table} default values returning id";
+        Assert.Equal(["1"], await AskAsync(one, insert, extended));
+        Assert.Equal(["1"], await AskAsync(one, question, extended));
+        AssertUndefined(await AskAsync(two, question, extended));
+
+        Assert.Equal(["2"], await AskAsync(two, "select nextval('numbers')", extended));
+        AssertUndefined(await AskAsync(one, question, extended));
+
+        // Within a transaction no other client can use the server.
+        await AskAsync(one, "begin", extended);
+        Assert.Equal(["3"], await AskAsync(one, insert, extended));
+        Assert.Equal(["3"], await AskAsync(one, question, extended));
+        await AskAsync(one, "commit", extended);
+    }
+
+    [Theory]
+    [InlineData("do $$begin perform CurrVal('numbers'); end$$")]
+    [InlineData("execute recall")]
+    public async Task A_block_or_a_prepared_statement_does_not_get_it_either(string question)
+    {
+        var database = await CreateAsync();
+        await using var pooler = await StartAsync();
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await two.AskAsync("prepare recall as select lastval()");
+        Assert.Equal(["1"], await one.AskAsync("insert into plain default values returning id"));
+
+        AssertUndefined(await two.AskAsync(question));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_number_that_a_function_has_drawn_is_known_within_its_transaction(bool extended)
+    {
+        var database = await CreateAsync();
+        await using var pooler = await StartAsync();
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        Assert.Equal(["1"], await AskAsync(two, "select draw()", extended));
+
+        await AskAsync(one, "begin", extended);
+        Assert.Equal(["2"], await AskAsync(one, "select draw()", extended));
+        Assert.Equal(["2"], await AskAsync(one, "select lastval()", extended));
+    }
+
+    [Fact]
+    public async Task Cleaning_a_server_wastes_no_cached_numbers()
+    {
+        var database = await CreateAsync($"{Schema}; alter sequence numbers cache 100");
+        await using var pooler = await StartAsync();
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+
+        Assert.Equal(["1"], await one.AskAsync("insert into watched default values returning id"));
+        Assert.Equal(["2"], await two.AskAsync("insert into watched default values returning id"));
+        Assert.Equal(["3"], await one.AskAsync("insert into watched default values returning id"));
+    }
+
+    private static void AssertUndefined(List<string> answer) =>
+        Assert.StartsWith(Undefined, Assert.Single(answer), StringComparison.Ordinal);
+
+    private static Task<List<string>> AskAsync(RawClient client, string sql, bool extended) =>
+        client.AskAsync(
+            extended ? Request.Of(sql, 1, Say.Parse("", sql), Say.Bind(""), Say.Execute, Say.Sync) : Request.Query(sql)
+        );
+
+    private Task<PoolerProcess> StartAsync() =>
+        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", 1)));
+
+    private async Task<string> CreateAsync(string schema = Schema)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+        await admin.ExecuteAsync(schema);
+        return database;
+    }
+}
