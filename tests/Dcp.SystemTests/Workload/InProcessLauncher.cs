@@ -6,9 +6,10 @@ namespace Dcp.SystemTests.Workload;
 /// <summary>
 /// Workers as tasks of this process, over real pipes: what they do is the same, and no program has to be built.
 /// </summary>
-internal sealed class InProcessLauncher : IWorkerLauncher
+/// <param name="lag">Each worker starts this much later than the one before it.</param>
+internal sealed class InProcessLauncher(TimeSpan lag = default) : IWorkerLauncher
 {
-    public IWorkerChannel Start(int index) => new Channel();
+    public IWorkerChannel Start(int index) => new Channel(lag * index);
 
     private sealed class Channel : IWorkerChannel
     {
@@ -16,7 +17,7 @@ internal sealed class InProcessLauncher : IWorkerLauncher
         private readonly AnonymousPipeServerStream _fromWorker = new(PipeDirection.In);
         private readonly Task _worker;
 
-        public Channel()
+        public Channel(TimeSpan delay)
         {
             StreamReader input = new(new AnonymousPipeClientStream(PipeDirection.In, _toWorker.ClientSafePipeHandle));
             StreamWriter output = new(
@@ -26,6 +27,7 @@ internal sealed class InProcessLauncher : IWorkerLauncher
             Output = new StreamReader(_fromWorker);
             _worker = Task.Run(async () =>
             {
+                await Task.Delay(delay);
                 await using (output)
                     await new WorkerProgram(input, output, TimeProvider.System).RunAsync();
             });

@@ -18,7 +18,8 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
             Connections = 2 * Allowed,
             Workers = 2,
             Iterations = 40,
-            Launcher = new InProcessLauncher(),
+            // The first worker could take all connections before the second has one.
+            Launcher = new InProcessLauncher(lag: TimeSpan.FromSeconds(0.5)),
         };
 
     [Fact]

@@ -8,6 +8,7 @@ namespace Dcp.Workload.Running.Workers;
 /// </summary>
 internal sealed class WorkerCommands : IDisposable
 {
+    private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<DateTimeOffset> _start = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -15,6 +16,9 @@ internal sealed class WorkerCommands : IDisposable
     private readonly TextReader _input;
 
     private WorkerCommands(TextReader input) => _input = input;
+
+    /// <summary>The clients may connect; cancelled when the run ends before that.</summary>
+    public Task Open => _open.Task;
 
     /// <summary>When the cycles begin; cancelled when the run ends before they do.</summary>
     public Task<DateTimeOffset> Start => _start.Task;
@@ -42,10 +46,13 @@ internal sealed class WorkerCommands : IDisposable
     {
         while (_input.ReadLine() is string line && Parse(line) is { Stop: false } command)
         {
+            if (command.Open)
+                _open.TrySetResult();
             if (command.Start is DateTimeOffset start)
                 _start.TrySetResult(start);
         }
 
+        _open.TrySetCanceled();
         _start.TrySetCanceled();
         try
         {

@@ -23,27 +23,36 @@ internal sealed class WorkerGroup : IAsyncDisposable
     /// <exception cref="WorkloadFailedException">A worker ended instead, or cannot reach the database.</exception>
     public async Task WaitUntilOpenAsync(RunAggregate aggregate, CancellationToken cancellation)
     {
-        await foreach (
-            var opened in Task.WhenEach(_channels.Select((c, i) => OpenAsync(c, i, aggregate)))
-                .WithCancellation(cancellation)
-        )
-            await opened;
+        // A worker's first report says that it has reached the database.
+        await WaitForAllAsync(_ => true);
+        Tell(new WorkerCommand(Open: true));
+        await WaitForAllAsync(report => report.Opened);
+
+        async Task WaitForAllAsync(Predicate<WorkerReport> isAwaited)
+        {
+            var waits = _channels.Select((channel, index) => WaitForAsync(channel, index, aggregate, isAwaited));
+            await foreach (var wait in Task.WhenEach(waits).WithCancellation(cancellation))
+                await wait;
+        }
     }
 
     /// <summary>Starts the cycles and adds up the reports until all workers have ended.</summary>
     /// <returns>The reason why the run ended early; null if it did not.</returns>
     public async Task<string?> RunAsync(DateTimeOffset start, RunAggregate aggregate, CancellationToken cancellation)
     {
-        foreach (var channel in _channels)
-            Write(channel, new WorkerCommand(start), WorkerJson.Default.WorkerCommand);
-
+        Tell(new WorkerCommand(Start: start));
         await using var registration = cancellation.Register(Stop);
         var failures = await Task.WhenAll(_channels.Select((c, i) => FollowAsync(c, i, aggregate)));
         var failure = failures.FirstOrDefault(f => f is not null);
         return failure ?? (cancellation.IsCancellationRequested ? RunResult.Interrupted : null);
     }
 
-    private static async Task OpenAsync(IWorkerChannel channel, int index, RunAggregate aggregate)
+    private static async Task WaitForAsync(
+        IWorkerChannel channel,
+        int index,
+        RunAggregate aggregate,
+        Predicate<WorkerReport> isAwaited
+    )
     {
         WorkerReport report;
         do
@@ -52,7 +61,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
             aggregate.Add(index, report);
             if (report.Final)
                 throw new WorkloadFailedException(report.Failure ?? "a worker ended before its cycles began");
-        } while (!report.Opened);
+        } while (!isAwaited(report));
     }
 
     private async Task<string?> FollowAsync(IWorkerChannel channel, int index, RunAggregate aggregate)
@@ -79,10 +88,12 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
     }
 
-    private void Stop()
+    private void Stop() => Tell(new WorkerCommand(Stop: true));
+
+    private void Tell(WorkerCommand command)
     {
         foreach (var channel in _channels)
-            Write(channel, new WorkerCommand(Stop: true), WorkerJson.Default.WorkerCommand);
+            Write(channel, command, WorkerJson.Default.WorkerCommand);
     }
 
     private static void Close(IWorkerChannel channel)

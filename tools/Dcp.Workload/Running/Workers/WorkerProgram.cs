@@ -84,6 +84,9 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(commands.Stop, context.Failed);
         try
         {
+            // Otherwise these clients could take the last connection, which another worker needs for its probe.
+            await WriteAsync(context.Statistics.Take(WorkerReport.Before));
+            await commands.Open;
             if (context.Settings.OpensFirst)
             {
                 var opening = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));

@@ -35,10 +35,10 @@ internal sealed record WorkerReport(
 }
 
 /// <summary>
-/// A later line to a worker. The first says when the cycles begin, so that all count seconds alike; the second ends the
-/// run early.
+/// A later line to a worker. The first lets it open its connections. The second says when the cycles begin, so that all
+/// count seconds alike. The third ends the run early.
 /// </summary>
-internal sealed record WorkerCommand(DateTimeOffset? Start = null, bool Stop = false);
+internal sealed record WorkerCommand(bool Open = false, DateTimeOffset? Start = null, bool Stop = false);
 
 /// <summary>The JSON form of what goes between a runner and its workers.</summary>
 [JsonSourceGenerationOptions(
