@@ -14,6 +14,13 @@ internal sealed class ChangedFiles(Pooler pooler)
     private long _looked;
     private Task _look = Task.CompletedTask;
 
+    /// <summary>Notes the state of the files at the start, so that no later change counts as already loaded.</summary>
+    internal void Begin()
+    {
+        if (pooler.Host.Settings.FileCheckPeriod != TimeSpan.Zero)
+            Look();
+    }
+
     /// <summary>Checks the files if it is time. On the first reactor, called regularly.</summary>
     internal void Care(Reactor reactor)
     {

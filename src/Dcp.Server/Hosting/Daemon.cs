@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Server.Hosting;
 
@@ -51,13 +53,23 @@ internal static partial class Daemon
     internal static void Detach() => _ = NewSession();
 
     /// <summary>Reports that the second process is ready. The first one then ends, so later output is lost.</summary>
-    internal static void ReportReady()
+    internal static void ReportReady(LineLoggerProvider log)
     {
-        Console.WriteLine(Up);
-        Console.Out.Flush();
+        // The caller may read the log file as soon as the command has ended.
+        log.Flush();
+        // The report comes last, so that none of the caller's pipes is still in use then.
+        using FileStream first = new(new SafeFileHandle(Copy(1), ownsHandle: true), FileAccess.Write, bufferSize: 0);
         var nowhere = Open("/dev/null", ReadWrite);
         for (var standard = 0; standard <= 2; standard++)
             _ = Duplicate(nowhere, standard);
+        try
+        {
+            first.Write(Encoding.ASCII.GetBytes($"{Up}\n"));
+        }
+        catch (IOException)
+        {
+            // The first process was ended meanwhile, which is no reason to end this one.
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "setsid")]
@@ -67,6 +79,10 @@ internal static partial class Daemon
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int Open(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "dup")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Copy(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -190,6 +190,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             throw;
         }
 
+        _files.Begin();
         var first = _transport.Reactors[0];
         first.Post(Care);
         Host.Pools.ConfigureTargets();

@@ -146,7 +146,7 @@ internal static class ServeCommand
             else
                 ServiceManager.ReadyInstead();
             if (Daemon.IsOne)
-                Daemon.ReportReady();
+                Daemon.ReportReady(logger);
             if (arrival is null)
                 PrintNextSteps(pooler, config);
             await pooler.Ended;
