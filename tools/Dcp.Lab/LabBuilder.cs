@@ -131,8 +131,6 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     /// <summary>The database is asked from its own host's network: this machine has no way into the lab's.</summary>
     private async Task PrepareDatabaseAsync(LabHosts hosts, CancellationToken cancellation)
     {
-        var sql =
-            $"create role {LabPlan.User} login superuser; create database {LabPlan.DatabaseName} owner {LabPlan.User};";
         List<string> command =
         [
             .. OwnCommand.Words,
@@ -143,21 +141,31 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             LabPlan.DatabaseAddress.ToString(),
             LabPlan.DatabasePort.ToString(CultureInfo.InvariantCulture),
         ];
-        foreach (
-            var statement in sql.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        )
+        var began = clock.GetTimestamp();
+        while (await RunAsync("select 1", Tool.DefaultLimit) is { Ok: false } result)
         {
-            for (var began = clock.GetTimestamp(); ; await Task.Delay(s_poll, clock, cancellation))
-            {
-                var result = await hosts.Client.RunAsync([.. command, statement], cancellation: cancellation);
-                if (result.Ok)
-                    break;
-                if (clock.GetElapsedTime(began) > s_databaseLimit)
-                    throw new ClusterException(
-                        $"the database does not start: {result.Complaint}{Tail(lab.HostDirectory(LabPlan.Database))}"
-                    );
-            }
+            if (clock.GetElapsedTime(began) > s_databaseLimit)
+                throw Failure("does not start", result);
+            await Task.Delay(s_poll, clock, cancellation);
         }
+
+        // Each runs once: a statement that was given up may have worked, and would then fail for good.
+        string[] statements =
+        [
+            $"create role {LabPlan.User} login superuser",
+            $"create database {LabPlan.DatabaseName} owner {LabPlan.User}",
+        ];
+        foreach (var statement in statements)
+        {
+            if (await RunAsync(statement, s_databaseLimit) is { Ok: false } result)
+                throw Failure("cannot be prepared", result);
+        }
+
+        Task<ToolResult> RunAsync(string sql, TimeSpan limit) =>
+            hosts.Client.RunAsync([.. command, sql], limit, cancellation);
+
+        ClusterException Failure(string what, ToolResult result) =>
+            new($"the database {what}: {result.Complaint}{Tail(lab.HostDirectory(LabPlan.Database))}");
     }
 
     private static string Logs(LabHosts hosts) =>
