@@ -19,7 +19,10 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         await using (var connection = await pooler.ConnectAsync(database))
         {
             for (var i = 0; i < 5; i++)
+            {
+                await pooler.UntilIdleAsync(database);
                 Assert.Equal("1", await connection.ScalarAsync("select 1"));
+            }
 
             await pooler.UntilAsync("SHOW POOLS", pools =>
                 pools.Split('\n').Contains($"{database}|{Users.Trust}|1|0|0|0|0|0|0|1|0|0|0|0|0|transaction||3")

@@ -46,7 +46,11 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
         await using var connection = await pooler.ConnectAsync();
         var top = DcpProcess.RunAsync(["top", Uri(pooler), "--once", "--interval", "3"]);
         while (!top.IsCompleted)
+        {
+            await pooler.UntilIdleAsync();
             Assert.Equal("1", await connection.ScalarAsync("select 1"));
+        }
+
         var text = (await top).EnsureSuccess().Output;
 
         Assert.DoesNotContain('\u001b', text);

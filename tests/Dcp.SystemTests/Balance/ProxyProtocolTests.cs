@@ -108,7 +108,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
             (await pooler.ConsoleAsync("SHOW CLIENTS")).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
-        Assert.Contains($"app/{Users.Trust}@{address} login attempt", pooler.Log, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync($"app/{Users.Trust}@{address} login attempt");
     }
 
     private static IEnumerable<string> Addresses(string log, string begin) =>

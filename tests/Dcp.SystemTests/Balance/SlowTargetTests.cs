@@ -24,7 +24,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         config.More = $"""
             [frontend in]
             bind = 127.0.0.1:{Ports.Free()}
-            server one = 127.0.0.1:{postgres.Port} check=pgsql://:{checks.Port} check_user=postgres inter=100 check_timeout=4s fall=2 rise=2
+            server one = 127.0.0.1:{postgres.Port} check=pgsql://:{checks.Port} check_user=postgres inter=1s fastinter=100 downinter=100 check_timeout=4s fall=2 rise=2
             """;
         await using var pooler = await DcpProcess.StartAsync(config);
 

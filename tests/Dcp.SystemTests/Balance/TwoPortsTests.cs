@@ -69,9 +69,10 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         await using (var pgbouncer = await PgBouncerProcess.StartAsync(config))
         {
             port = pgbouncer.Port;
-            await UntilAsync(port, "false");
             await UntilAsync(writes, "false");
             await UntilAsync(reads, "true");
+            // Last, because HAProxy may cut PgBouncer's connections until it has checked all hosts.
+            await UntilAsync(port, "false");
             import = await DcpProcess.RunAsync([
                 "import",
                 Path.Combine(pgbouncer.Directory, "pooler.ini"),

@@ -27,8 +27,9 @@ public sealed class BenchTests : IDisposable
             "2,4",
             "--rounds",
             "1",
+            // The time includes the logins, which the database itself is slow to answer on a busy machine.
             "--seconds",
-            "1",
+            "2",
             "--scale",
             "1"
         );

@@ -46,7 +46,7 @@ public sealed class GroupTests(PostgresFixture postgres)
 
         var paused = await one.ConsoleAsync($"PAUSE {database} CLUSTER");
         Assert.Equal("ha1|PAUSE\nha2|PAUSE\n", paused.Output);
-        Assert.Contains($"PAUSE '{database}' command issued", two.Log, StringComparison.Ordinal);
+        await two.WaitForLogAsync($"PAUSE '{database}' command issued");
         var again = await two.ConsoleAsync("RESUME nonesuch CLUSTER");
         Assert.Contains(
             "RESUME failed on 2 of 2 nodes: ha1: no such database: nonesuch; ha2: no such database: nonesuch",
@@ -244,7 +244,7 @@ public sealed class GroupTests(PostgresFixture postgres)
             budget.Contains($"pool {database}/{Users.Trust}|(this node)|12|2|0|2|2|12|alone", StringComparison.Ordinal)
         );
         await node.WaitForAsync("SHOW NODES", rows => rows.Contains("ha1|1|unknown|", StringComparison.Ordinal));
-        Assert.Contains("this node continues alone", node.Log, StringComparison.Ordinal);
+        await node.WaitForLogAsync("this node continues alone");
     }
 
     private Task<ClusterPooler> StartAsync(

@@ -18,7 +18,7 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         using StandInCluster cluster = new(
             postgres.Port,
-            new StandInOptions { Nodes = 2, FollowerAge = TimeSpan.FromMilliseconds(200) }
+            new StandInOptions { Nodes = 2, FollowerAge = TimeSpan.FromSeconds(2.5) }
         );
         PoolerConfig config = new();
         config.Databases[database] = $"{cluster.Entry} reads=statement follower_reads=1";
@@ -49,7 +49,7 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
     /// <summary>Reads after ever longer pauses, because each normal read shows the client newer data.</summary>
     private static async Task UntilOldAsync(NpgsqlConnection client)
     {
-        for (var pause = 800; await client.ScalarAsync(IsOld) != "on"; pause += 200)
+        for (var pause = 3100; await client.ScalarAsync(IsOld) != "on"; pause += 200)
             await Task.Delay(pause, TestContext.Current.CancellationToken);
     }
 }

@@ -150,25 +150,27 @@ public sealed class SessionTests(PostgresFixture postgres)
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
         }
 
-        Assert.Contains("its client's session moves", pooler.Log, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync("its client's session moves");
     }
 
     /// <summary>CockroachDB gives no session away that has made a temporary table.</summary>
     [Fact]
     public async Task A_session_that_cannot_move_stays_until_its_node_ends_it()
     {
-        StandInOptions options = new() { Nodes = 2, InitialWait = TimeSpan.FromSeconds(2) };
+        StandInOptions options = new() { Nodes = 2, InitialWait = TimeSpan.Zero };
         using StandInCluster cluster = new(postgres.Port, options);
         await using var pooler = await DcpProcess.StartAsync(Config(cluster, "pool_mode=session inter=300ms"));
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("set experimental_enable_temp_tables = on");
         await connection.ExecuteAsync("create temp table mine (a int)");
         var node = cluster.Nodes.First(node => node.Connections > 0);
-        var stopping = node.StopAsync();
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var stopping = node.StopAsync(asked.Task);
         await pooler.WaitForLogAsync(
             "stays with its server, which is to be closed: cannot serialize session with temporary schemas"
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from mine"));
+        asked.SetResult();
         await stopping;
         var error = await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"));
         Assert.Equal("57P01", error.SqlState);

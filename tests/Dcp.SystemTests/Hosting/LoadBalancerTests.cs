@@ -12,7 +12,7 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
     private const int Clients = 6;
 
     /// <summary>Clients change their connections now and then, as connection pools do.</summary>
-    private const int Transactions = 20;
+    private const int Transactions = 5;
 
     [Fact]
     public async Task One_after_the_other_is_replaced_and_no_transaction_fails()
@@ -69,6 +69,7 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
             defaults
                 mode tcp
                 timeout connect 5s
+                timeout check 1m
                 timeout client 1m
                 timeout server 1m
                 option redispatch

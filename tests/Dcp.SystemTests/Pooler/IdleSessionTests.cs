@@ -13,14 +13,15 @@ public sealed class IdleSessionTests
     [InlineData("statement")]
     public async Task A_server_that_is_ended_between_two_clients_costs_nobody_an_error(string mode)
     {
-        await using var server = await PostgresServer.StartAsync(
-            new PostgresOptions { Settings = new Dictionary<string, string> { ["idle_session_timeout"] = "250ms" } }
-        );
+        await using var server = await PostgresServer.StartAsync();
+        // Not for the whole server: the connections that set it up need their time.
+        await using (var admin = await server.ConnectAsync("postgres", Users.Admin))
+            await admin.ExecuteAsync($"alter role {Users.Trust} set idle_session_timeout = '250ms'");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("pool_mode", mode)));
 
         await Task.WhenAll(Enumerable.Range(0, Clients).Select(AskAgainAndAgainAsync));
 
-        Assert.Contains("idle-session timeout", pooler.Log, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync("idle-session timeout");
 
         async Task AskAgainAndAgainAsync(int client)
         {

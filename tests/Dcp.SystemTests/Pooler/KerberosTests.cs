@@ -52,7 +52,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
             await AskAsync(pooler, realm, "clerk"),
             StringComparison.Ordinal
         );
-        Assert.Contains("gss: erin cannot log in as frank", pooler.Log, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync("gss: erin cannot log in as frank");
 
         await realm.LogInAsync("frank");
         Assert.Equal("1", await AskAsync(pooler, realm, "clerk"));
@@ -85,11 +85,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
             await AskAsync(pooler, realm, "erin"),
             StringComparison.Ordinal
         );
-        Assert.Contains(
-            "is the service's key in the key table (krb_server_keyfile)",
-            pooler.Log,
-            StringComparison.Ordinal
-        );
+        await pooler.WaitForLogAsync("is the service's key in the key table (krb_server_keyfile)");
     }
 
     /// <summary>"1", or what psql complains of.</summary>

@@ -9,21 +9,22 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
     public async Task A_client_that_gets_no_server_learns_that_waiters_for_a_lock_have_them()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("query_wait_timeout", 2))
-        );
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
+        await using var pooler = await DcpProcess.StartAsync(config);
         await using var holder = await pooler.ConnectAsync(database);
         await using var one = await pooler.ConnectAsync(database);
         await using var two = await pooler.ConnectAsync(database);
         await holder.ExecuteAsync("select pg_advisory_lock(42)");
+        // The holder looks like a waiter until dcp has asked its server, which is done before its next request.
+        await holder.ExecuteAsync("select 1");
         Task[] waits =
         [
             one.ExecuteAsync("select pg_advisory_lock(42)"),
             two.ExecuteAsync("begin; select pg_advisory_xact_lock(42); commit"),
         ];
 
-        while ((await pooler.ConsoleAsync("SHOW DCP_CLIENTS")).Output.Split("waits for").Length < 3)
-            await Task.Yield();
+        await pooler.UntilAsync("SHOW DCP_CLIENTS", clients => clients.Split("waits for").Length == 3);
+        await pooler.ReloadAsync(config, "query_wait_timeout", "2");
         var late = await Tool.PsqlAsync(pooler.Conninfo(database), "select 1");
 
         Assert.Contains("query_wait_timeout", late.Error, StringComparison.Ordinal);

@@ -123,17 +123,19 @@ public sealed class PoolerTests(PostgresFixture postgres)
     public async Task A_database_that_went_away_is_an_error_and_one_that_came_back_is_used()
     {
         await using var own = await PostgresServer.StartAsync();
-        await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(own, ("server_login_retry", 1), ("query_wait_timeout", 2))
-        );
+        var config = PoolerConfig.For(own, ("server_login_retry", 1), ("default_pool_size", 1));
+        await using var pooler = await DcpProcess.StartAsync(config);
         await using (var before = await pooler.ConnectAsync())
         {
             Assert.Equal("1", await before.ScalarAsync("select 1"));
+            await pooler.ReloadAsync(config, "query_wait_timeout", "2");
+            await pooler.UntilIdleAsync();
             await own.KillAsync();
             var error = await Assert.ThrowsAsync<PostgresException>(() => before.ScalarAsync("select 1"));
             Assert.Contains("query_wait_timeout", error.MessageText, StringComparison.Ordinal);
         }
 
+        await pooler.ReloadAsync(config, "query_wait_timeout", "60");
         await own.StartAgainAsync();
         await using var after = await pooler.ConnectAsync();
         Assert.Equal("1", await after.ScalarAsync("select 1"));

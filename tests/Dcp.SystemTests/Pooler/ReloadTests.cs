@@ -56,13 +56,15 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         await pooler.RewriteAsync(config);
         (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
 
+        await pooler.UntilIdleAsync(one);
         Assert.Equal(sameServer, await same.ScalarAsync(Pid));
+        await pooler.UntilIdleAsync(one);
         Assert.Equal(sameServer, await encrypted.ScalarAsync(Pid));
         Assert.NotEqual(movedServer, await moved.ScalarAsync(Pid));
         Assert.Equal(one, await moved.ScalarAsync("select current_database()"));
         var gone = await Assert.ThrowsAsync<PostgresException>(() => removed.ScalarAsync("select 1"));
         Assert.Equal("database removed", gone.MessageText);
-        Assert.Contains("listen_backlog has changed: that needs a restart", pooler.Log, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync("listen_backlog has changed: that needs a restart");
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
     public async Task A_database_that_closes_upon_a_certificate_without_a_word_has_refused_it()
     {
         using WordlessDatabase database = new(site.NodeCertificate, int.MaxValue);
-        await using var pooler = await StartBeforeAsync(database, 120);
+        await using var pooler = await StartBeforeAsync(database);
 
         Assert.Contains(
             "the database refused the TLS certificate of user \"bob\": closed without a word",
@@ -90,7 +90,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
     public async Task A_database_that_dies_in_that_moment_is_away_and_has_refused_nobody()
     {
         using WordlessDatabase database = new(site.NodeCertificate, 1);
-        await using var pooler = await StartBeforeAsync(database, 2);
+        await using var pooler = await StartBeforeAsync(database);
 
         Assert.Contains(
             "is not reachable",
@@ -102,9 +102,9 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         Assert.NotEqual("0", await ConnectErrorsAsync(pooler));
     }
 
-    private Task<PoolerProcess> StartBeforeAsync(WordlessDatabase database, int patience)
+    private Task<PoolerProcess> StartBeforeAsync(WordlessDatabase database)
     {
-        var config = site.Configure(("query_wait_timeout", patience));
+        var config = site.Configure(("query_wait_timeout", 120));
         config.Databases["app"] = $"host={SecureSite.Database} port={database.Port}";
         return DcpProcess.StartAsync(config);
     }
@@ -128,7 +128,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
     public async Task A_renewed_certificate_is_shown_by_the_servers_after_a_reload()
     {
         const string serial = "select client_serial from pg_stat_ssl where pid = pg_backend_pid()";
-        await using var pooler = await DcpProcess.StartAsync(site.Configure());
+        await using var pooler = await DcpProcess.StartAsync(site.Configure(("default_pool_size", 1)));
         var before = (await site.AskAsync(pooler, "renewed", serial)).EnsureSuccess().Output;
         site.Issue("renewed");
         await site.GiveAsync();

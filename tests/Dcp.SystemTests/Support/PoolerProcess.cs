@@ -34,7 +34,10 @@ public sealed class PoolerProcess : IAsyncDisposable
     /// <summary>Holds the Unix socket, <c>pooler.ini</c> and <c>userlist.txt</c>.</summary>
     public string Directory => _process.Directory;
 
-    /// <summary>All that it has written to stdout and stderr; also after its end.</summary>
+    /// <summary>
+    /// All that it has written to stdout and stderr; also after its end. A line may come later than the answer to which
+    /// it belongs: see <see cref="WaitForLogAsync"/>.
+    /// </summary>
     public string Log => _log.Text;
 
     public bool HasExited => _process.HasExited;
@@ -58,11 +61,13 @@ public sealed class PoolerProcess : IAsyncDisposable
         PoolerProcess pooler = new(process, log, listen);
         try
         {
-            await pooler.WaitUntilListeningAsync();
+            // The port of one that takes over is open already. It may be refused and end, which is for its test to see.
+            var takesOver = words.Contains("-R");
+            if (!takesOver || port is null)
+                await pooler.WaitUntilListeningAsync();
 
-            // Its Unix socket and its frontends come after that. One that takes over may be refused, which is for its
-            // test to see.
-            if (!words.Contains("-R"))
+            // Its Unix socket and its frontends come after that.
+            if (!takesOver)
                 await pooler.WaitUntilUpAsync();
             return pooler;
         }
@@ -107,6 +112,21 @@ public sealed class PoolerProcess : IAsyncDisposable
         }
 
         Assert.Fail($"{last}\n{Log}");
+    }
+
+    /// <summary>
+    /// Waits until a server of this database is idle. After a client has its answer, dcp may still ask or clean its
+    /// server, and would open another one for the next request.
+    /// </summary>
+    public Task UntilIdleAsync(string database = "app") =>
+        UntilAsync("SHOW SERVERS", servers => servers.Contains($"|{database}|none|idle|", StringComparison.Ordinal));
+
+    /// <summary>Changes a setting in the file, and reloads it.</summary>
+    public async Task ReloadAsync(PoolerConfig config, string setting, string value)
+    {
+        config.Settings[setting] = value;
+        await RewriteAsync(config);
+        (await ConsoleAsync("RELOAD")).EnsureSuccess();
     }
 
     public void Signal(int signal) => Signals.Send(Pid, signal);

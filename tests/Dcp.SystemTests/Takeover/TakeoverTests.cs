@@ -223,8 +223,11 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using var old = await DcpProcess.StartAsync(config);
         await old.WaitForLogAsync("(web)");
         var passed = await Connections.OpenAsync(front, database, Users.Trust);
+        await using var pooled = await old.ConnectAsync(database);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
+        // The old process hands this client over after it has stopped accepting new ones.
+        await old.WaitForLogAsync("closing because: taken over by another process");
         await WaitForPageAsync(web);
         Assert.Equal("1", await passed.ScalarAsync("select 1"));
         await using var another = await Connections.OpenAsync(front, database, Users.Trust);

@@ -142,6 +142,7 @@ public sealed class SweepTests(SweptServers servers) : IClassFixture<SweptServer
         await using var pooler = await StartAsync(server);
         var self = $"'host=127.0.0.1 port={server.Port} user={Users.Admin} dbname=app'";
         var backup = version < 15 ? "pg_start_backup('b', true, false)" : "pg_backup_start('b', true)";
+        const string Sessions = "select count(*) <= 2 from pg_stat_activity where backend_type = 'client backend'";
         List<string> differences = [];
         foreach (
             var sql in (string[])
@@ -180,6 +181,9 @@ public sealed class SweepTests(SweptServers servers) : IClassFixture<SweptServer
                 await next.LeaveAsync();
             }
 
+            // A server that dcp has closed holds its replication origin until its process has ended.
+            for (var i = 0; i < 1000 && await direct.AskAsync(Sessions) is not ["t"]; i++)
+                await Task.Delay(10, TestContext.Current.CancellationToken);
             var second = await LeaveAsync(pooler, sql);
             if (first.Exists(IsError) || !first.SequenceEqual(second))
                 differences.Add($"{string.Join(", ", first)}; then {string.Join(", ", second)} for {sql}");

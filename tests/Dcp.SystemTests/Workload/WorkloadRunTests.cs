@@ -66,8 +66,8 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             {
                 Schedule =
                 [
-                    new LoadPhase(2, null, TimeSpan.Zero, second),
-                    new LoadPhase(5, 40, TimeSpan.Zero, 2 * second),
+                    new LoadPhase(2, null, TimeSpan.Zero, 4 * second),
+                    new LoadPhase(5, 20, TimeSpan.Zero, 4 * second),
                     new LoadPhase(0, null, TimeSpan.Zero, second),
                 ],
             }
@@ -337,7 +337,20 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     [Fact]
     public async Task A_schedule_of_levels_gives_each_its_figures_and_their_sum()
     {
-        var result = await RunAsync(Options with { Steps = [2, 4, 1], Duration = TimeSpan.FromSeconds(3) });
+        // Each level has to see each operation, however few cycles it has.
+        Dictionary<string, string> always = new(Hurried);
+        foreach (
+            var step in (string[])["schedule", "status", "inventory", "price", "generate", "update", "lookup", "search"]
+        )
+            always[$"{step}_freq"] = "100";
+        var result = await RunAsync(
+            Options with
+            {
+                Arguments = always,
+                Steps = [2, 4, 1],
+                Duration = TimeSpan.FromSeconds(3),
+            }
+        );
 
         Assert.Null(result.Partial);
         Assert.Equal([2, 4, 1], result.Levels.Select(l => l.Connections));

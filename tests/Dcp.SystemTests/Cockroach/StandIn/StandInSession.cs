@@ -228,11 +228,21 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
         ArrayBufferWriter<byte> output = new();
         while (await frames.ReceiveAsync(_leaves.Token))
         {
-            output.Clear();
-            while (frames.TryNext(out var type, out var message))
-                output.Write(Change(type, message).Span);
-            if (output.WrittenCount > 0)
-                await SendToClientAsync(output.WrittenMemory);
+            // A goodbye must not overtake the answer that has made the session idle.
+            await _toClient.WaitAsync();
+            try
+            {
+                output.Clear();
+                while (frames.TryNext(out var type, out var message))
+                    output.Write(Change(type, message).Span);
+                if (output.WrittenCount > 0)
+                    await client.SendAsync(output.WrittenMemory, SocketFlags.None);
+            }
+            finally
+            {
+                _toClient.Release();
+            }
+
             // A node that drains says goodbye in the same breath with the end of a transaction.
             if (node.Phase == StandInPhase.Closing && await CloseIfIdleAsync())
             {
