@@ -26,9 +26,9 @@ internal sealed class CoresPooler : IAsyncDisposable
     /// <summary>The only pool, once a client has logged in.</summary>
     internal Pool Hot => _pooler.Host.Pools.All.Single();
 
-    internal static async Task<CoresPooler> StartAsync(int reactors, int pool)
+    internal static async Task<CoresPooler> StartAsync(int reactors, int pool, TimeProvider clock)
     {
-        MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Clock = TimeProvider.System });
+        MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Clock = clock });
         transport.Answer(s_back, () => new CoresDatabase());
         transport.StartThreads();
         CoresPooler started = new(transport, new Pooler(Configuration(pool), transport, NullLogger.Instance));

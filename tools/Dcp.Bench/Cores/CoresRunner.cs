@@ -53,7 +53,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     /// </summary>
     internal static async Task CountAsync(int clients, int pool, long transactions, CancellationToken cancellation)
     {
-        await using var pooler = await CoresPooler.StartAsync(1, pool);
+        await using var pooler = await CoresPooler.StartAsync(1, pool, new StandingClock());
         CoresQuota quota = new(transactions);
         for (var i = 0; i < clients; i++)
             pooler.Arrive(new CoresClient(quota));
@@ -62,7 +62,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
 
     private async Task<CoresSample?> MeasureAsync(int count, int number)
     {
-        await using var pooler = await CoresPooler.StartAsync(number, options.Pool);
+        await using var pooler = await CoresPooler.StartAsync(number, options.Pool, TimeProvider.System);
         var transport = pooler.Transport;
         for (var i = 0; options.Pinned && i < number; i++)
         {
@@ -115,5 +115,16 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             transport.Reactors.Sum((Reactor reactor) => reactor.Arrivals),
             GC.GetTotalAllocatedBytes()
         );
+    }
+
+    /// <summary>
+    /// A clock that does not move. Otherwise a busy machine would add to the count: after each pause of the process,
+    /// servers look as if they had been idle, and get a check.
+    /// </summary>
+    private sealed class StandingClock : TimeProvider
+    {
+        private readonly long _now = Stopwatch.GetTimestamp();
+
+        public override long GetTimestamp() => _now;
     }
 }
