@@ -113,8 +113,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
         await using var pooler = await DcpProcess.StartAsync(config);
         config.Settings["default_pool_size"] = "4";
-        await pooler.RewriteAsync(config);
-        (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+        await pooler.ReloadAsync(config);
         Assert.Contains("default_pool_size|4|20|yes", (await pooler.ConsoleAsync("SHOW CONFIG")).Lines);
 
         config.Settings["default_pool_size"] = "many";

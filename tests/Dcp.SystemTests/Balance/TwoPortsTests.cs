@@ -130,8 +130,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         for (var i = 1; i <= 12; i++)
         {
             MoveTo(i % 3);
-            await pooler.RewriteAsync(config);
-            (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+            await pooler.ReloadAsync(config);
         }
 
         await stop.CancelAsync();

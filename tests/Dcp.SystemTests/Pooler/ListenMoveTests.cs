@@ -38,8 +38,7 @@ public sealed class ListenMoveTests(PostgresFixture postgres) : IDisposable
         // The database's entry does not change, so the connection stays open.
         config.Settings["server_idle_timeout"] = "300";
         config.Settings["default_pool_size"] = "3";
-        await pooler.RewriteAsync(config);
-        (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+        await pooler.ReloadAsync(config);
         Assert.Equal(listening, await ListeningAsync(direct, database));
 
         for (var round = 0; round < 10; round++)
@@ -51,8 +50,7 @@ public sealed class ListenMoveTests(PostgresFixture postgres) : IDisposable
             else
             {
                 config.Databases[database] = $"{host} connect_query='select {round}'";
-                await pooler.RewriteAsync(config);
-                (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+                await pooler.ReloadAsync(config);
             }
 
             // Both take what has come: what waits for one that does not is limited.
@@ -86,8 +84,7 @@ public sealed class ListenMoveTests(PostgresFixture postgres) : IDisposable
         await one.ExecuteAsync("listen a");
         await one.ExecuteAsync("select 1");
         config.Databases["named"] = $"{host} dbname={other}";
-        await pooler.RewriteAsync(config);
-        (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+        await pooler.ReloadAsync(config);
 
         Assert.Contains("57P01", await LostAsync(one), StringComparison.Ordinal);
     }

@@ -24,7 +24,8 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
         ];
 
         await pooler.UntilAsync("SHOW DCP_CLIENTS", clients => clients.Split("waits for").Length == 3);
-        await pooler.ReloadAsync(config, "query_wait_timeout", "2");
+        config.Settings["query_wait_timeout"] = "2";
+        await pooler.ReloadAsync(config);
         var late = await Tool.PsqlAsync(pooler.Conninfo(database), "select 1");
 
         Assert.Contains("query_wait_timeout", late.Error, StringComparison.Ordinal);

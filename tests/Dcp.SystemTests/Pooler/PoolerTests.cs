@@ -128,14 +128,16 @@ public sealed class PoolerTests(PostgresFixture postgres)
         await using (var before = await pooler.ConnectAsync())
         {
             Assert.Equal("1", await before.ScalarAsync("select 1"));
-            await pooler.ReloadAsync(config, "query_wait_timeout", "2");
+            config.Settings["query_wait_timeout"] = "2";
+            await pooler.ReloadAsync(config);
             await pooler.UntilIdleAsync();
             await own.KillAsync();
             var error = await Assert.ThrowsAsync<PostgresException>(() => before.ScalarAsync("select 1"));
             Assert.Contains("query_wait_timeout", error.MessageText, StringComparison.Ordinal);
         }
 
-        await pooler.ReloadAsync(config, "query_wait_timeout", "60");
+        config.Settings["query_wait_timeout"] = "60";
+        await pooler.ReloadAsync(config);
         await own.StartAgainAsync();
         await using var after = await pooler.ConnectAsync();
         Assert.Equal("1", await after.ScalarAsync("select 1"));

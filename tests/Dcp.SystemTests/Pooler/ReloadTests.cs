@@ -53,8 +53,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         config.Settings["server_idle_timeout"] = "300";
         config.Settings["max_client_conn"] = "50";
         config.Settings["listen_backlog"] = "77";
-        await pooler.RewriteAsync(config);
-        (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+        await pooler.ReloadAsync(config);
 
         await pooler.UntilIdleAsync(one);
         Assert.Equal(sameServer, await same.ScalarAsync(Pid));

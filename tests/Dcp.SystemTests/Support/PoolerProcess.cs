@@ -121,10 +121,9 @@ public sealed class PoolerProcess : IAsyncDisposable
     public Task UntilIdleAsync(string database = "app") =>
         UntilAsync("SHOW SERVERS", servers => servers.Contains($"|{database}|none|idle|", StringComparison.Ordinal));
 
-    /// <summary>Changes a setting in the file, and reloads it.</summary>
-    public async Task ReloadAsync(PoolerConfig config, string setting, string value)
+    /// <summary>Writes the files again, and runs a RELOAD that has to succeed.</summary>
+    public async Task ReloadAsync(PoolerConfig config)
     {
-        config.Settings[setting] = value;
         await RewriteAsync(config);
         (await ConsoleAsync("RELOAD")).EnsureSuccess();
     }
