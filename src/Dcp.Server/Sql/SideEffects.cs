@@ -128,6 +128,9 @@ internal sealed class SideEffects
         }
     }
 
+    /// <summary>White space and quotes, which may stand between a name and the symbol next to it.</summary>
+    private static ReadOnlySpan<byte> Between => " \t\r\n\f\v\""u8;
+
     /// <summary>Statements need not be searched.</summary>
     internal bool IsEmpty { get; }
 
@@ -155,9 +158,8 @@ internal sealed class SideEffects
     private bool EndsWithCall(ReadOnlySpan<byte> before)
     {
         var end = before.Length;
-        var isSameLine = true;
         while (end > 0 && before[end - 1] <= ' ')
-            isSameLine &= before[--end] is not ((byte)'\n' or (byte)'\r');
+            end--;
         if (end == 0)
             return false;
         if (before[end - 1] == '"')
@@ -168,22 +170,24 @@ internal sealed class SideEffects
         // Names cannot begin with these characters: they belong to a number or parameter in front of it.
         while (start < end && before[start] is (>= (byte)'0' and <= (byte)'9') or (byte)'$')
             start++;
-        // After a comment, the beginning of the name is unknown.
-        return IsFunction(before[start..end])
-            || before[..end].EndsWith("*/"u8)
-            || (!isSameLine && LastLine(before[..end]).IndexOf("--"u8) >= 0);
+        // After a comment, or a string in dollar quotes, the beginning of the name is unknown.
+        return IsFunction(before[start..end]) || before[start..end].Contains((byte)'$') || MayEndWithComment(before);
     }
 
-    /// <summary>The same for a name after a dot: <c>(7).f</c> is another way to write <c>f(7)</c>.</summary>
+    /// <summary>
+    /// The same for a name after a dot: <c>(7).f</c> is another way to write <c>f(7)</c>, and <c>(7).g.f</c> to write
+    /// <c>f(g(7))</c>.
+    /// </summary>
     internal bool MayCallByDot(ReadOnlySpan<byte> after)
     {
-        var text = after.TrimStart(" \t\r\n\f\v\""u8);
+        var text = after.TrimStart(" \t\r\n\f\v"u8);
         if (text.StartsWith("--"u8) || text.StartsWith("/*"u8))
             return true;
-        var length = 0;
-        while (length < text.Length && IsWordPart(text[length]))
-            length++;
-        return IsFunction(text[..length]);
+        if (text.IsEmpty || !(text[0] == '"' || SqlReader.IsWordStart(text[0])))
+            return false;
+        SqlReader name = new(text);
+        name.Read();
+        return IsFunction(name.Token) || name.Rest.StartsWith((byte)'.');
     }
 
     /// <summary>Possible effects of the names in a statement.</summary>
@@ -249,14 +253,27 @@ internal sealed class SideEffects
     /// <summary>A name between these bytes is, or may be, a called function: <c>f(7)</c> or <c>(7).f</c>.</summary>
     private static bool IsCalled(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
-        if (after.TrimStart(" \t\r\n\f\v\""u8) is [(byte)'(' or (byte)'/' or (byte)'-', ..])
+        if (after.TrimStart(Between) is [(byte)'(' or (byte)'/' or (byte)'-', ..])
             return true;
-        return before.TrimEnd(" \t\r\n\f\v\""u8) switch
-        {
-            [.., (byte)' ' or (byte)'\n' or (byte)')' or (byte)']' or (byte)'/', (byte)'.'] => true,
-            [.., (byte)'*', (byte)'/'] => true,
-            _ => false,
-        };
+        return MayEndWithComment(before) || (before.TrimEnd(Between) is [.. var owner, (byte)'.'] && !IsTable(owner));
+    }
+
+    /// <summary>The text ends with a name that stands alone, so a dot after it is followed by a column.</summary>
+    private static bool IsTable(ReadOnlySpan<byte> text)
+    {
+        var start = text is [.. var quoted, (byte)'"'] ? Math.Max(0, quoted.LastIndexOf((byte)'"')) : text.Length;
+        while (start > 0 && SqlReader.IsWordPart(text[start - 1]))
+            start--;
+        return text[start..] is [not (byte)'$', ..]
+            && !text[..start].TrimEnd(Between).EndsWith((byte)'.')
+            && !MayEndWithComment(text[..start]);
+    }
+
+    private static bool MayEndWithComment(ReadOnlySpan<byte> text)
+    {
+        var trimmed = text.TrimEnd(Between);
+        return trimmed.EndsWith("*/"u8)
+            || (text[trimmed.Length..].ContainsAny((byte)'\n', (byte)'\r') && LastLine(trimmed).IndexOf("--"u8) >= 0);
     }
 
     private static bool IsWordPart(byte letter) =>

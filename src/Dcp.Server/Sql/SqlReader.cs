@@ -136,8 +136,9 @@ internal ref struct SqlReader(ReadOnlySpan<byte> sql)
 
     private bool Take(SqlTokenKind kind, int start, int end)
     {
-        _isByDot = _isValue && IsSymbol('.');
-        _isValue = IsSymbol(')') || IsSymbol(']');
+        // A call by a dot is a value itself, and a digit may end a parameter.
+        var isDigit = Kind == SqlTokenKind.Symbol && char.IsAsciiDigit((char)Token[0]);
+        (_isByDot, _isValue) = (_isValue && IsSymbol('.'), _isByDot || isDigit || IsSymbol(')') || IsSymbol(']'));
         Kind = kind;
         Token = _sql[start..end];
         _at = end;

@@ -52,7 +52,7 @@ internal static class StateScan
                 (byte)'&' => rest is not [(byte)'"', ..],
                 (byte)'n' or (byte)'N' => !reads || at == 0 || !Begins(sql[(at - 1)..], "into"u8),
                 (byte)'p' or (byte)'P' => !IsOfInterest(rest),
-                _ => (calls = true) && !known.MayCallByDot(rest[1..]),
+                _ => (calls = true) && !known.MayCallByDot(rest[(rest.IndexOf((byte)'.') + 1)..]),
             };
             if (!isPlain)
                 return false;

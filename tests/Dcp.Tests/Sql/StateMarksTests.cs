@@ -26,6 +26,8 @@ public sealed class StateMarksTests
     [InlineData(").")]
     [InlineData("].")]
     [InlineData(" .")]
+    [InlineData("\n.")]
+    [InlineData("/.")]
     public void Finds_the_mark_wherever_it_is(string mark)
     {
         for (var length = 0; length <= Filler.Length; length++)
@@ -37,10 +39,11 @@ public sealed class StateMarksTests
 
     [Fact]
     public void Finds_what_a_search_byte_by_byte_finds() =>
-        Gen.Char["nNtToOpPgG_;(&)[]./ ,x"]
+        Gen.Char["nNtToOpPgG_;(&)[]./ \n$09,x"]
             .Array[0, 60]
             .Select(letters => new string(letters))
-            .Sample(text => Assert.Equal(Slowly(text), All(text)));
+            .Seeded()
+            .Sample(text => Assert.Equal(Slowly(text), All(text)), iter: 5000);
 
     private static int IndexOf(string text) => All(text) is [var first, ..] ? first : -1;
 
@@ -62,7 +65,11 @@ public sealed class StateMarksTests
                     || (at + 1 < text.Length && text[at + 1] == '(' && text[at] != ',')
                     || (at + 2 < text.Length && char.ToLowerInvariant(text[at]) == 'n' && text[at + 2] is 'o' or 'O')
                     || (at + 2 < text.Length && char.ToLowerInvariant(text[at]) == 'p' && text[at + 2] == '_')
-                    || Array.Exists([").", "].", " ."], word =>
+                    || (
+                        at + 2 < text.Length
+                        && (text[at], text[at + 1], text[at + 2]) is ('$' or '0' or '9', '0' or '9', '.')
+                    )
+                    || Array.Exists([").", "].", " .", "\n.", "/."], word =>
                         text[at..].StartsWith(word, StringComparison.OrdinalIgnoreCase)
                     )
                 ),

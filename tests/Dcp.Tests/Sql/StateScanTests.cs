@@ -145,6 +145,7 @@ public sealed class StateScanTests
     [InlineData("select $a$;$b$;$a$; set x = 2", "Settings")]
     [InlineData("select setseed(0.5)", "Unsure")]
     [InlineData("select pg_catalog . SetSeed (0.5)", "Unsure")]
+    [InlineData("select $a$x$a$setseed(0.5)", "Unsure")]
     [InlineData("select pg_advisory_lock -- a lock\n (1)", "Locks")]
     [InlineData("select pg_advisory_lock/* a lock */(1)", "Locks")]
     [InlineData("select (7::bigint).pg_advisory_lock", "Locks")]
@@ -160,6 +161,28 @@ public sealed class StateScanTests
         var expected = Enum.Parse<StateEffects>(effects);
 
         Assert.Equal(expected, Of(sql));
+    }
+
+    [Fact]
+    public void A_call_by_a_dot_is_found_however_it_is_written()
+    {
+        SideEffects own = new([("enter", SideEffect.ByCall)]);
+        string[] blanks = ["", " ", "\t", "\r\n", "/* c */", " -- c\n  "];
+        string[] values = ["(7::int8)", "x[1]", "$1", "$12", "(7)_._int8", "(7)_._\"a b\"", "$1_._größe"];
+        var starts =
+            from value in values
+            from inner in blanks
+            from before in blanks
+            from after in blanks
+            select $"select {value.Replace("_", inner, StringComparison.Ordinal)}{before}.{after}";
+
+        Assert.All(starts, start =>
+        {
+            Assert.Equal(StateEffects.Locks, Of($"{start}pg_advisory_lock"));
+            Assert.Equal(StateEffects.Locks, Of($"{start}\"pg_advisory_lock\" from a_table_with_a_long_name"));
+            var sql = Encoding.UTF8.GetBytes($"{start}enter");
+            Assert.Equal(StateEffects.Calls, own.EffectsOf(sql, StateScan.IsPlain(sql, own)));
+        });
     }
 
     [Fact]
@@ -193,6 +216,7 @@ public sealed class StateScanTests
     public void The_quick_scan_only_accepts_statements_without_effects() =>
         Gen.Int[0, s_words.Length - 1]
             .Array[0, 14]
+            .Seeded()
             .Sample(
                 words =>
                 {
@@ -207,6 +231,7 @@ public sealed class StateScanTests
     public void Any_bytes_are_read_to_the_end() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(
                 bytes =>
                 {
