@@ -92,8 +92,28 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
 
         StartToAddress = clock.GetElapsedTime(began);
         await hosts.SettleAsync(s_settleLimit, cancellation);
+        await SpreadAsync(hosts, cancellation);
         await new LabDoors(lab).StartAsync(network);
         return hosts;
+    }
+
+    /// <summary>The hosts that were ready first took all addresses, and Pacemaker moves none without need.</summary>
+    private static async Task SpreadAsync(LabHosts hosts, CancellationToken cancellation)
+    {
+        // The first address stays, and no other has to move twice.
+        for (var i = 1; i < hosts.Vips.Count; i++)
+        {
+            if (hosts.Nodes.FirstOrDefault(host => host.Holds(hosts.Vips[i])) is not { } holder)
+                continue;
+            if (CountOf(holder) <= hosts.Nodes.Min(CountOf) + 1)
+                continue;
+            string[] move = [.. OwnCommand.Words, "cluster", "move", ResourceNames.Vip(i)];
+            if (await holder.RunAsync(move, s_settleLimit, cancellation) is { Ok: false } result)
+                throw new ClusterException($"the addresses cannot be spread: {result.Complaint}");
+            await hosts.SettleAsync(s_settleLimit, cancellation);
+        }
+
+        int CountOf(LabHost host) => hosts.Vips.Count(host.Holds);
     }
 
     private void WriteFiles()

@@ -34,6 +34,13 @@ internal sealed record ClusterView
     internal string? HostOf(string resource) =>
         Resources.FirstOrDefault(found => found.Name == resource && found is { Active: true, IsSettled: true })?.Node;
 
+    internal IReadOnlyList<string> AddressesOf(string node) =>
+        [
+            .. from found in Resources
+            where found is { IsVip: true, Active: true } && found.Node == node
+            select found.Name,
+        ];
+
     /// <summary>The state according to this host; null if Pacemaker is missing here, or does not answer.</summary>
     internal static async Task<ClusterView?> FindAsync(CancellationToken cancellation)
     {

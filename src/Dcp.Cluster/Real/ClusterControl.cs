@@ -78,7 +78,7 @@ internal static class ClusterControl
         }
 
         var from = view.HostOf(vip);
-        to ??= view.Nodes.FirstOrDefault(node => node.Name != from && WhyNotTo(node.Name, view) is null)?.Name
+        to ??= BestHost(from, view)
             ?? throw new ClusterException("no other host can take it; 'dcp cluster status' says why");
         if (from == to)
             return;
@@ -99,6 +99,19 @@ internal static class ClusterControl
 
         async Task<bool> HasArrivedAsync() => (await ViewAsync().ConfigureAwait(false)).HostOf(vip) == to;
     }
+
+    /// <summary>
+    /// The other host that suits an address best, in the order of <see cref="Cib"/>; null if none can take it. From a
+    /// worse one, Pacemaker would move the address again.
+    /// </summary>
+    internal static string? BestHost(string? from, ClusterView view) =>
+        view
+            .Nodes.Where(node => node.Name != from && WhyNotTo(node.Name, view) is null)
+            .OrderBy(node => node.Port == "0")
+            .ThenBy(node => node.ReachesDatabase != true)
+            .ThenBy(node => view.AddressesOf(node.Name).Count)
+            .FirstOrDefault()
+            ?.Name;
 
     /// <summary>The reason why no address can move to this host now; null if one can.</summary>
     internal static string? WhyNotTo(string host, ClusterView view) =>

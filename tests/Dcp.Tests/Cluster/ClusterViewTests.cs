@@ -74,6 +74,38 @@ public sealed class ClusterViewTests
             Assert.StartsWith(why, said, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("1", "5432", "ha3")]
+    [InlineData("0", "5432", "ha2")]
+    [InlineData("1", "0", "ha2")]
+    public void An_address_moves_to_a_sound_host_with_the_fewest_addresses(string database, string port, string best)
+    {
+        ClusterView view = new()
+        {
+            Quorum = true,
+            Nodes =
+            [
+                new("ha1", true, false, "1"),
+                new("ha2", true, false, "1"),
+                new("ha3", true, false, database) { Port = port },
+            ],
+            Resources =
+            [
+                Runs("pooler", "ha1"),
+                Runs("pooler", "ha2"),
+                Runs("pooler", "ha3"),
+                Runs("vip1", "ha1"),
+                Runs("vip2", "ha1"),
+                Runs("vip3", "ha2"),
+            ],
+        };
+
+        Assert.Equal(best, ClusterControl.BestHost("ha1", view));
+
+        static ResourceView Runs(string name, string node) =>
+            new(name, node, true, false, null) { IsVip = name != "pooler" };
+    }
+
     [Fact]
     public void The_page_shows_the_holder_of_each_address()
     {

@@ -74,7 +74,7 @@ internal static class ClusterCommand
         Argument<string> vip = new("vip") { Description = "vip1, vip2, ..., as status shows them" };
         Argument<string?> to = new("to")
         {
-            Description = "The host; another one if none is given.",
+            Description = "The host; by default, another one with the fewest addresses.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         Command command = new("move", "Move an address to another host without losing a transaction.") { vip, to };
