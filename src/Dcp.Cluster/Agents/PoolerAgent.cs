@@ -57,8 +57,8 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             "supervise",
             file.Path,
         ];
-        var pid = (await Tool.OutputAsync(command).ConfigureAwait(false)).Trim();
-        Note(int.Parse(pid, CultureInfo.InvariantCulture), config);
+        var pid = int.Parse(await Tool.OutputAsync(command).ConfigureAwait(false), CultureInfo.InvariantCulture);
+        Note(pid, config);
         for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < s_startLimit; )
         {
             if (await AskAsync("SHOW VERSION", s_answerLimit).ConfigureAwait(false) is null)
@@ -68,7 +68,8 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
                 return OcfCode.Success;
             }
 
-            if (Supervisor() is null)
+            // Its command line cannot tell: that is empty for a moment whenever it executes another program.
+            if (!ProcessGroup.HasLeader(pid))
                 return context.Fail(OcfCode.GenericError, "dcp ended while it started; see its log");
             await Task.Delay(s_poll, clock).ConfigureAwait(false);
         }

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Dcp.Client;
 using Dcp.Server.Config;
@@ -85,8 +84,6 @@ internal sealed class PoolerEndPoint(string socket)
 
     private static async Task<bool> AnswersAsync(Target target, TimeProvider clock)
     {
-        using CancellationTokenSource timer = new(s_connectLimit, clock);
-        var cancellation = timer.Token;
         // The length, and the code of an SSLRequest:
         // https://www.postgresql.org/docs/current/protocol-message-formats.html
         byte[] request = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
@@ -95,20 +92,31 @@ internal sealed class PoolerEndPoint(string socket)
             using Socket connection = target.IsUnix
                 ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
                 : new(SocketType.Stream, ProtocolType.Tcp);
-            if (target.IsUnix)
-                await connection
-                    .ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath), cancellation)
-                    .ConfigureAwait(false);
-            else if (IPAddress.TryParse(target.Host, out var address))
-                await connection.ConnectAsync(address, target.Port, cancellation).ConfigureAwait(false);
-            else
-                await connection.ConnectAsync(target.Host, target.Port, cancellation).ConfigureAwait(false);
-            timer.CancelAfter(s_databaseLimit);
-            await connection.SendAsync(request, cancellation).ConfigureAwait(false);
+            var connecting = target.IsUnix
+                ? connection.ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath))
+                : connection.ConnectAsync(target.Host, target.Port);
+            await WaitAsync(connecting, s_connectLimit, SelectMode.SelectWrite).ConfigureAwait(false);
+            await connection.SendAsync(request).ConfigureAwait(false);
+            // Until the wait is over, the answer stays in the socket, where a late look can see it.
             var answer = new byte[1];
-            return await connection.ReceiveAsync(answer, cancellation).ConfigureAwait(false) == 1;
+            var answering = connection.ReceiveAsync(answer, SocketFlags.Peek);
+            await WaitAsync(answering, s_databaseLimit, SelectMode.SelectRead).ConfigureAwait(false);
+            return await connection.ReceiveAsync(answer).ConfigureAwait(false) == 1;
+
+            async Task WaitAsync(Task step, TimeSpan limit, SelectMode done)
+            {
+                try
+                {
+                    await step.WaitAsync(limit, clock).ConfigureAwait(false);
+                }
+                catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, done))
+                {
+                    // The kernel has the result: this process was late, and not the database.
+                    await step.WaitAsync(limit, clock).ConfigureAwait(false);
+                }
+            }
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        catch (Exception e) when (e is SocketException or TimeoutException)
         {
             return false;
         }

@@ -11,6 +11,9 @@ internal static class ProcessGroup
     /// <summary>A process of the group is still running. Zombies do not count, because they may stay forever.</summary>
     internal static bool IsAlive(int group) => Members(group).Any();
 
+    /// <summary>The process itself is still running, even if it has not started its group yet.</summary>
+    internal static bool HasLeader(int group) => Fields($"/proc/{group}") is [not ("Z" or "X"), ..];
+
     /// <summary>The state of every thread of the group, one letter each (proc_pid_stat(5)).</summary>
     internal static string ThreadStates(int group) => string.Concat(Members(group).SelectMany(Threads));
 

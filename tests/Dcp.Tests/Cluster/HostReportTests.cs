@@ -1,8 +1,4 @@
-using System.Net;
-using System.Net.Sockets;
 using Dcp.Cluster.Agents;
-using Dcp.Net.Memory;
-using Dcp.Tests.Config;
 using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Cluster;
@@ -54,27 +50,6 @@ public sealed class HostReportTests : IDisposable
         await new HostReport(_record, new EarlierTime()).TellAsync(s_broken, always: false);
 
         Assert.NotEmpty(Told());
-    }
-
-    [Fact]
-    public async Task A_slow_database_is_not_a_lost_one()
-    {
-        using Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        var port = ((IPEndPoint)listener.LocalEndPoint!).Port;
-        var config = ConfigText.Good(
-            $"[databases]\nd = host=127.0.0.1 port={port} user=u\n[pgbouncer]\nauth_type = any"
-        );
-        await using MemoryTransport time = new();
-
-        var asked = PoolerEndPoint.ReachesDatabaseAsync(config, time.Clock);
-        using var database = await listener.AcceptAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(8, await database.ReceiveAsync(new byte[8], TestContext.Current.CancellationToken));
-        time.Advance(TimeSpan.FromSeconds(2));
-        await database.SendAsync("N"u8.ToArray(), TestContext.Current.CancellationToken);
-
-        Assert.True(await asked);
     }
 
     private Task TellAsync() => new HostReport(_record, TimeProvider.System).TellAsync(s_broken, always: false);

@@ -1,0 +1,104 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Dcp.Cluster.Agents;
+using Dcp.Tests.Config;
+
+namespace Dcp.Tests.Cluster;
+
+/// <summary>The check by which a host learns that it reaches a database.</summary>
+public sealed class DatabaseProbeTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("dcp-probe-").FullName;
+    private readonly HandClock _clock = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("localhost")]
+    public async Task A_slow_database_is_not_a_lost_one(string host)
+    {
+        var (reaches, database) = await AskAsync(host);
+        using var _ = database;
+        await _clock.PassAsync(TimeSpan.FromSeconds(2));
+
+        await database.SendAsync("N"u8.ToArray(), Cancellation);
+
+        Assert.True(await reaches);
+        // A reset instead of an end would cost the database a line in its log, every second.
+        Assert.Equal(0, await database.ReceiveAsync(new byte[1], Cancellation));
+    }
+
+    [Fact]
+    public async Task A_silent_database_is_lost()
+    {
+        var (reaches, database) = await AskAsync("127.0.0.1");
+        using var _ = database;
+
+        (await _clock.PassAsync(TimeSpan.FromSeconds(2)))();
+
+        Assert.False(await reaches);
+    }
+
+    [Fact]
+    public async Task An_answer_counts_even_if_the_host_was_too_busy_to_read_it()
+    {
+        var (reaches, database) = await AskAsync(_folder);
+        using var _ = database;
+        var expire = await _clock.PassAsync(TimeSpan.FromSeconds(2));
+
+        await database.SendAsync("N"u8.ToArray(), Cancellation);
+        expire();
+
+        Assert.True(await reaches);
+    }
+
+    /// <summary>Starts the check, and returns when the database has its request.</summary>
+    private async Task<(Task<bool> Reaches, Socket Database)> AskAsync(string host)
+    {
+        EndPoint address =
+            host == _folder
+                ? new UnixDomainSocketEndPoint($"{_folder}/.s.PGSQL.5432")
+                : new IPEndPoint(IPAddress.Loopback, 0);
+        using Socket listener = new(address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(address);
+        listener.Listen();
+        var port = (listener.LocalEndPoint as IPEndPoint)?.Port ?? 5432;
+        var config = ConfigText.Good($"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any");
+
+        var reaches = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
+        var database = await listener.AcceptAsync(Cancellation);
+        Assert.Equal(8, await database.ReceiveAsync(new byte[8], Cancellation));
+        return (reaches, database);
+    }
+
+    /// <summary>Timers that any thread may start, and that only the test fires.</summary>
+    private sealed class HandClock : TimeProvider
+    {
+        private readonly Channel<(TimeSpan Due, Action Fire)> _timers = Channel.CreateUnbounded<(TimeSpan, Action)>();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _timers.Writer.TryWrite((dueTime, () => callback(state)));
+            return System.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+
+        /// <summary>Fires timers up to this length until a longer one starts, and returns its action.</summary>
+        internal async Task<Action> PassAsync(TimeSpan time)
+        {
+            while (true)
+            {
+                var (due, fire) = await _timers
+                    .Reader.ReadAsync(Cancellation)
+                    .AsTask()
+                    .WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
+                if (due > time)
+                    return fire;
+                fire();
+            }
+        }
+    }
+}
