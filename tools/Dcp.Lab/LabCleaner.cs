@@ -45,8 +45,15 @@ internal static class LabCleaner
             }
         }
 
-        if (Directory.Exists(LabDirectory.Parent) && !Directory.EnumerateFileSystemEntries(LabDirectory.Parent).Any())
+        try
+        {
             Directory.Delete(LabDirectory.Parent);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Another lab uses it, or has just removed it.
+        }
+
         return ended.Count;
     }
 

@@ -37,7 +37,9 @@ internal sealed class LabFaults(LabHosts hosts)
         finally
         {
             // The wish has done its work; left behind, it would bind the address to that host for ever.
-            await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None);
+            await Polling.InsistAsync(async () =>
+                Check(await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None))
+            );
         }
 
         return target.Name;

@@ -64,14 +64,16 @@ public sealed class LabTests
         await AnswersAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
 
         // One host of three has no majority: it cannot know whether the others are alive, so it stops its resources.
-        foreach (var host in before.Where(pair => pair.Key != "vip1").Select(pair => pair.Value))
-            (await lab.RunAsync("kill", host)).EnsureSuccess();
+        // The other two die at once: after one alone, the rest would fence it and so bring it back.
+        string[] others = [before["vip2"], before["vip3"]];
+        foreach (var killed in await Task.WhenAll(others.Select(host => lab.RunAsync("kill", host))))
+            killed.EnsureSuccess();
         await WaitForAsync(
             async () => (await lab.HoldersAsync()).Count == 0,
             () => "the last host keeps its addresses"
         );
         await lab.StatusAsync(before["vip1"], status => status.Contains("NO QUORUM", StringComparison.Ordinal));
-        foreach (var host in before.Where(pair => pair.Key != "vip1").Select(pair => pair.Value))
+        foreach (var host in others)
             (await lab.RunAsync("heal", host)).EnsureSuccess();
         await lab.SettleAsync();
         await AnswersAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");

@@ -264,14 +264,16 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     {
         var steady = Recent * 2;
         var began = clock.GetTimestamp();
-        var since = began;
-        while (clock.GetElapsedTime(since) < steady)
+        for (var since = began; ; )
         {
             await Task.Delay(s_poll, clock, cancellation);
             var report = await probe.ReportAsync();
             var isRecent = report.LastSuccess != 0 && clock.GetElapsedTime(report.LastSuccess, report.Now) < Recent;
+            // By the report's time, because the outage may have begun since.
             if (!isRecent)
-                since = clock.GetTimestamp();
+                since = report.Now;
+            else if (clock.GetElapsedTime(since, report.Now) >= steady)
+                return;
             if (clock.GetElapsedTime(began) > s_recovery)
                 throw new ClusterException(
                     $"clients got no service for {s_recovery.TotalSeconds} s: {report.LastError}"
