@@ -35,7 +35,7 @@ internal sealed partial class ClientSession : IDisposable
         Signal = new Signal(connection.Reactor);
         Waiter = new Waiter(Signal) { InLogin = true };
         Lease = new Lease(this);
-        Id = ConnectionIds.Next();
+        Id = host.Pools.ConnectionIds.Next();
         ConnectedAt = RequestedAt = Reactor.Now;
         ToServer = new ClientRelay(Math.Min(host.Settings.MaxPacketSize, LongestMessage), host.Settings.DisablePqExec);
     }

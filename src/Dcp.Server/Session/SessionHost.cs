@@ -70,6 +70,9 @@ internal sealed class SessionHost
     /// <summary>The custom settings that clients have used.</summary>
     internal CustomNames CustomNames => Pools.CustomNames;
 
+    /// <summary>Made on first use, as it is large and few clients share a name.</summary>
+    internal SharedWrites SharedWrites => LazyInitializer.EnsureInitialized(ref field, () => new SharedWrites());
+
     internal DrainedAddresses Draining { get; } = new();
 
     internal CancelKeys CancelKeys { get; }

@@ -33,6 +33,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     /// <summary>The custom settings that clients, functions and connect_query have used.</summary>
     internal CustomNames CustomNames { get; } = new();
 
+    internal ConnectionIds ConnectionIds { get; } = new();
+
     /// <summary>All pools in the order of their creation, so that equal runs handle them in an equal order.</summary>
     internal IReadOnlyList<Pool> All
     {

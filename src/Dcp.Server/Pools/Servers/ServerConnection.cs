@@ -29,7 +29,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         Pool = pool;
         _firstReactor = reactor;
         StartedAt = ConnectedAt = reactor.Now;
-        Id = ConnectionIds.Next();
+        Id = pool.Set.ConnectionIds.Next();
     }
 
     internal Pool Pool { get; }

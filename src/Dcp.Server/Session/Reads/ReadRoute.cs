@@ -323,7 +323,7 @@ internal sealed class ReadRoute
         if (_standby is not null)
             _targets.LagWatch?.AskSoon();
         if (Settings.Session >= 0)
-            SharedWrites.All.Wrote(Settings.Session, now);
+            _session.Host.SharedWrites.Wrote(Settings.Session, now);
     }
 
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>
@@ -385,7 +385,8 @@ internal sealed class ReadRoute
         // During a takeover, clients of the other process may write under the same name.
         if (settings.Session >= 0 && (_session.Host.Pools.IsDeparting || _session.Host.CancelAtPredecessor is not null))
             return false;
-        var written = settings.Session >= 0 ? Math.Max(_wroteAt, SharedWrites.All[settings.Session]) : _wroteAt;
+        var written =
+            settings.Session >= 0 ? Math.Max(_wroteAt, _session.Host.SharedWrites[settings.Session]) : _wroteAt;
         if (_isFollowing)
             return settings.LeastPosition == 0
                 && Reads.FollowerAge is { } age

@@ -10,8 +10,6 @@ internal sealed class SharedWrites
 
     private readonly long[] _wroteAt = new long[Places];
 
-    internal static SharedWrites All { get; } = new();
-
     internal long this[int place] => Volatile.Read(ref _wroteAt[place]);
 
     internal static int PlaceOf(string name)
