@@ -8,6 +8,7 @@ using Dcp.Server.Metrics;
 namespace Dcp.Tests.Hosting;
 
 /// <summary>A log that cannot be written costs lines and nothing else.</summary>
+[Collection<StartsProcesses>]
 public sealed partial class LostLinesTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-log-").FullName;

@@ -52,9 +52,9 @@ public sealed class PidFileTests : IDisposable
     [Fact]
     public async Task A_process_that_has_ended_and_was_not_waited_for_does_not()
     {
-        using var shell = Process.Start(
-            new ProcessStartInfo("sh", ["-c", "sleep 0.2 & echo $!; exec sleep 60"]) { RedirectStandardOutput = true }
-        )!;
+        // The child ends when the shell has become a program that waits for no children.
+        const string Script = "until [ $(cat /proc/$$/comm) = sleep ]; do sleep 0.01; done & echo $!; exec sleep 60";
+        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", Script]) { RedirectStandardOutput = true })!;
         try
         {
             var child = (await shell.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken))!;

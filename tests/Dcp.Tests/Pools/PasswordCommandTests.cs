@@ -1,9 +1,11 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Pools;
 
 /// <summary>Programs that print a password for servers, run for real.</summary>
+[Collection<StartsProcesses>]
 public sealed class PasswordCommandTests
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);

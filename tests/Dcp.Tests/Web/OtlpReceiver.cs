@@ -11,6 +11,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     private readonly Task _loop;
     private readonly SemaphoreSlim _came = new(0);
 
+    /// <summary>A listener that is being closed may leave a new wait unanswered forever.</summary>
+    private readonly CancellationTokenSource _end = new();
+
     internal OtlpReceiver()
     {
         _listener.Prefixes.Add($"http://127.0.0.1:{Port}/");
@@ -39,18 +42,20 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _end.CancelAsync();
         _listener.Close();
         await _loop;
+        _end.Dispose();
         _came.Dispose();
     }
 
     private async Task ServeAsync()
     {
-        while (true)
+        while (!_end.IsCancellationRequested)
         {
             try
             {
-                var context = await _listener.GetContextAsync();
+                var context = await _listener.GetContextAsync().WaitAsync(_end.Token);
                 using MemoryStream body = new();
                 await context.Request.InputStream.CopyToAsync(body);
                 var request = (
@@ -65,12 +70,15 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                 context.Response.Close();
                 Requests.Enqueue(request);
             }
-            catch (Exception e) when (e is HttpListenerException or InvalidOperationException or IOException)
+            catch (Exception e)
+                when (e
+                        is HttpListenerException
+                            or InvalidOperationException
+                            or IOException
+                            or OperationCanceledException
+                )
             {
-                if (!_listener.IsListening)
-                    return;
-
-                // The client closed the connection before the answer, as an exporter does at its end.
+                // The receiver ends, or the client has left before the answer, as an exporter does at its end.
                 continue;
             }
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Dcp.Net;
 using Dcp.Net.Tls;
+using Dcp.Tests.Hosting;
 using Dcp.Tests.Net.Conformance;
 
 namespace Dcp.Tests.Net.Tls;
@@ -10,6 +11,7 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>
 /// The records of TLS 1.3 in a talk with other programs' TLS: OpenSSL's, GnuTLS's and that of Firefox (NSS).
 /// </summary>
+[Collection<StartsProcesses>]
 public sealed class OtherProgramsTests : IDisposable
 {
     private const string OpenSsl = "openssl s_client -tls1_3 -connect 127.0.0.1:{0}";

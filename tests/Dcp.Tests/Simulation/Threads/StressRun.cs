@@ -91,7 +91,10 @@ internal sealed class StressRun(int seed, TimeSpan length)
         var now = pool.Snapshot();
         Assert.Equal((0, 0, 0), (now.Waiting, now.InUse, now.Login));
         Assert.InRange(now.Servers.Count, 0, 2);
-        Assert.Equal(now.Servers.Count, pool.Database.Budget.Taken);
+        // A server may reach its lifetime between the two readings.
+        var (open, taken) = (0, 0);
+        await UntilAsync(world, () => (open = pool.Snapshot().Servers.Count) == (taken = pool.Database.Budget.Taken));
+        Assert.Equal(open, taken);
 
         pool.CloseAll("the test is over");
         await UntilAsync(world, () => world.Network.Reactors.All(reactor => reactor.Connections == 0));
