@@ -70,15 +70,18 @@ public sealed class CommandParserTests
 
     [Fact]
     public void Quoting_carries_any_text() =>
-        Gen.String.Sample(text =>
-        {
-            var quoted = text.Replace("\"", "\"\"", StringComparison.Ordinal);
-            Assert.Equal(new CommandText("PAUSE", text, null), CommandParser.Parse($"PAUSE \"{quoted}\" ;"));
-        });
+        Gen
+            .String.Seeded()
+            .Sample(text =>
+            {
+                var quoted = text.Replace("\"", "\"\"", StringComparison.Ordinal);
+                Assert.Equal(new CommandText("PAUSE", text, null), CommandParser.Parse($"PAUSE \"{quoted}\" ;"));
+            });
 
     [Fact]
     public void No_text_breaks_the_parser() =>
         Gen.OneOf(Gen.String, Gen.String[Gen.Char["SETto =;'\"\n aA_1"], 0, 40])
+            .Seeded()
             .Sample(text =>
             {
                 CommandParser.Parse(text);

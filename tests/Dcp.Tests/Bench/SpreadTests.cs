@@ -16,6 +16,7 @@ public sealed class SpreadTests
     public void Half_of_the_values_lie_on_either_side_of_the_median() =>
         Gen.Double[-1000, 1000]
             .Array[1, 20]
+            .Seeded()
             .Sample(values =>
             {
                 var spread = Spread.Of(values);

@@ -69,32 +69,38 @@ public sealed class AnyInputTests
     public void Any_bytes_as_a_configuration()
     {
         Gen.Byte.Array[0, 300]
+            .Seeded()
             .Sample(bytes =>
             {
                 if (TextFile.Decode(bytes, "any", out var at, out var wrong) is { } text)
                     return ConsistentWhenLoaded(text);
-                return at.Line > 0 && wrong.Length > 0;
+                // UTF-16 is a fault of the whole file; any other has a line.
+                return wrong.Length > 0 && at.Line > 0 != wrong.Contains("UTF-16", StringComparison.Ordinal);
             });
     }
 
     [Fact]
-    public void Any_mixture_of_what_files_are_made_of() => Mixed.Sample(ConsistentWhenLoaded);
+    public void Any_mixture_of_what_files_are_made_of() => Mixed.Seeded().Sample(ConsistentWhenLoaded);
 
     [Fact]
     public void Any_text_as_an_auth_file() =>
-        Mixed.Sample(text =>
-        {
-            ProblemList problems = new();
-            var users = UserList.Parse(text, "users", problems);
-            return users.Names.All(name => users.Find(name) is not null);
-        });
+        Mixed
+            .Seeded()
+            .Sample(text =>
+            {
+                ProblemList problems = new();
+                var users = UserList.Parse(text, "users", problems);
+                return users.Names.All(name => users.Find(name) is not null);
+            });
 
     [Fact]
     public void Any_bytes_as_an_auth_file() =>
-        Gen.Byte.Array.Sample(bytes =>
-        {
-            UserList.Parse(Encoding.Latin1.GetString(bytes), "users", new ProblemList());
-        });
+        Gen
+            .Byte.Array.Seeded()
+            .Sample(bytes =>
+            {
+                UserList.Parse(Encoding.Latin1.GetString(bytes), "users", new ProblemList());
+            });
 
     [Fact]
     public void Any_text_as_the_value_of_any_setting()
@@ -108,6 +114,7 @@ public sealed class AnyInputTests
                     Gen.Int.Select(i => $"{i}ms")
                 )
             )
+            .Seeded()
             .Sample(
                 (setting, text) =>
                 {

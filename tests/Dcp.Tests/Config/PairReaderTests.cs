@@ -54,6 +54,7 @@ public sealed class PairReaderTests
         var value = Gen.String.Where(s => s.Length > 0);
         Gen.Select(Gen.String[Gen.Char.AlphaNumeric, 1, 8], value)
             .List[0, 6]
+            .Seeded()
             .Sample(pairs =>
             {
                 var text = string.Join(

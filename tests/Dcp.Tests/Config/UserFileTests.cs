@@ -35,8 +35,10 @@ public sealed class UserFileTests
 
     [Fact]
     public void No_name_leads_out_of_the_directory() =>
-        Gen.String.Sample(user =>
-            UserFile.Of("/certs/%u", user) is not { } file
-            || (Path.GetDirectoryName(file) == "/certs" && Path.GetFullPath(file) == file && file != "/certs/")
-        );
+        Gen
+            .String.Seeded()
+            .Sample(user =>
+                UserFile.Of("/certs/%u", user) is not { } file
+                || (Path.GetDirectoryName(file) == "/certs" && Path.GetFullPath(file) == file && file != "/certs/")
+            );
 }

@@ -94,6 +94,7 @@ public sealed class UserListTests
     {
         var text = Gen.String.Select(s => s.Replace('\n', 'n'));
         Gen.Select(text.Where(s => s.Length is > 0 and < 30), text)
+            .Seeded()
             .Sample(
                 (user, secret) =>
                 {

@@ -18,6 +18,7 @@ public sealed class ProxyHeaderTests
     [Fact]
     public void A_written_header_can_be_read_wherever_it_is_divided() =>
         Gen.Select(Gen.OneOf(Gen.Select(s_v4, s_v4), Gen.Select(s_v6, s_v6)), Gen.Bool, Gen.Byte.Array[0, 40])
+            .Seeded()
             .Sample(
                 (ends, binary, rest) =>
                 {
@@ -44,6 +45,7 @@ public sealed class ProxyHeaderTests
     [Fact]
     public void Anything_is_read_or_refused_without_an_exception() =>
         Gen.Select(Gen.Int[0, 4], Gen.Byte.Array[0, 300])
+            .Seeded()
             .Sample(
                 (start, rest) =>
                 {

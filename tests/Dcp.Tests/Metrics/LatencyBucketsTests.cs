@@ -17,6 +17,7 @@ public sealed class LatencyBucketsTests
     [Fact]
     public void A_value_is_above_the_bound_before_its_bucket_and_not_above_its_own() =>
         Gen.Long[1, 5_000L * TimeProvider.System.TimestampFrequency]
+            .Seeded()
             .Sample(ticks =>
             {
                 var i = s_buckets.IndexOf(ticks);

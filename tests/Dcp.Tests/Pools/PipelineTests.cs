@@ -46,7 +46,7 @@ public sealed class PipelineTests
 
     [Fact]
     public void A_queue_says_what_a_walk_through_all_that_is_owed_would_find() =>
-        Gen.Int[0, (2 * s_kinds.Length) + 2].Array[1, 60].Sample(Play, iter: 5000);
+        Gen.Int[0, (2 * s_kinds.Length) + 2].Array[1, 60].Seeded().Sample(Play, iter: 5000);
 
     [Theory]
     [InlineData("queries")]

@@ -59,6 +59,7 @@ public sealed class SharedPlacesTests
                 Gen.Int[1, 8],
                 Gen.Select(Gen.Int[0, 9], Gen.Int[0, 3]).Array[0, 200]
             )
+            .Seeded()
             .Sample(
                 (limit, percent, owners, deeds) =>
                 {
@@ -96,6 +97,7 @@ public sealed class SharedPlacesTests
     [Fact]
     public void Owners_that_want_more_end_with_the_same_number_each() =>
         Gen.Select(Gen.Int[1, 40], Gen.Int[0, 100], Gen.Int[0, 60].Array[1, 8])
+            .Seeded()
             .Sample(
                 (limit, percent, wanted) =>
                 {

@@ -85,6 +85,7 @@ public sealed class LdapTests
     [Fact]
     public void A_users_name_cannot_change_what_a_filter_asks() =>
         Gen.String[Gen.Char["ab*()\\\0&|!=ü"], 0, 20]
+            .Seeded()
             .Sample(name =>
             {
                 AsnWriter writer = new(AsnEncodingRules.BER);

@@ -51,6 +51,7 @@ public sealed class PlainQueryTests
     public void A_plain_query_resets_nothing_and_takes_no_statements_away() =>
         Gen.Int[0, s_words.Length - 1]
             .Array[0, 12]
+            .Seeded()
             .Sample(
                 words =>
                 {

@@ -48,6 +48,7 @@ public sealed class ProcessIdsTests
     public void Any_bytes_are_read_without_an_error() =>
         Gen.Byte[0, 12]
             .Array[0, 60]
+            .Seeded()
             .Sample(bytes => ProcessIds.In([(byte)'B', 0, 0, 0, 60, .. bytes]).All.Count() >= 0);
 
     private static string Batch(string name, string sql, bool executes) =>

@@ -251,6 +251,7 @@ public sealed class BadInputTests
         await using var world = World.Start("max_client_conn = 10000");
         var bob = world.Login("bob");
         Gen.Select(Gen.Bool, Gen.Byte.Array[0, 200])
+            .Seeded()
             .Sample(
                 (startsWell, bytes) =>
                 {

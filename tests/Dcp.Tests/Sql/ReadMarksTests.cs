@@ -64,6 +64,7 @@ public sealed class ReadMarksTests
         Gen.Int[0, s_words.Length - 1]
             .Array[0, 12]
             .Select(words => $"select {string.Concat(words.Select(word => s_words[word]))}\0")
+            .Seeded()
             .Sample(text => MayBeIn(text) || ReadScan.IsReadByItsWords(Encoding.UTF8.GetBytes(text)));
 
     private static bool MayBeIn(string text) => ReadMarks.MayBeIn(Encoding.UTF8.GetBytes(text));

@@ -47,6 +47,7 @@ public sealed class StatementShapeTests
     [Fact]
     public void Values_do_not_change_the_shape_and_are_not_in_it() =>
         Gen.Select(One(s_constants), One(s_constants), One(s_constants).Array[1, 9])
+            .Seeded()
             .Sample(
                 (one, other, list) =>
                 {
@@ -67,6 +68,7 @@ public sealed class StatementShapeTests
         string[] blanks = [" ", "\n", "\t ", " /* 1 ' */ ", "--'\n"];
         string[] words = ["select", "a", ",", "b", "from", "t", "where", "a", "=", "'x'"];
         Gen.Select(One(blanks).Array[words.Length], Gen.Bool.Array[words.Length])
+            .Seeded()
             .Sample(
                 (between, isUpper) =>
                 {
@@ -84,6 +86,7 @@ public sealed class StatementShapeTests
                 Gen.OneOf(Gen.Byte.Array[0, 300], One("'\"$a1.-+e/*?,()\\ "u8.ToArray()).Array[0, 300]),
                 Gen.Int[3, 60]
             )
+            .Seeded()
             .Sample(
                 (sql, room) =>
                 {

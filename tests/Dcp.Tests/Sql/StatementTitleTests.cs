@@ -22,5 +22,8 @@ public sealed class StatementTitleTests
 
     [Fact]
     public void Any_bytes_have_one() =>
-        Gen.Byte.Array[0, 100].Sample(bytes => StatementTitle.Of([.. "select from "u8, .. bytes]).Command == "SELECT");
+        Gen
+            .Byte.Array[0, 100]
+            .Seeded()
+            .Sample(bytes => StatementTitle.Of([.. "select from "u8, .. bytes]).Command == "SELECT");
 }

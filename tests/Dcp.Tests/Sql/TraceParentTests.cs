@@ -42,6 +42,7 @@ public sealed class TraceParentTests
     public void Any_bytes_can_be_read() =>
         Gen
             .Byte.Array[0, 100]
+            .Seeded()
             .Sample(bytes => TraceParent.Of([.. "/*traceparent='"u8, .. bytes, .. "*/"u8]).Share is >= 0 and <= 1);
 
     private static TraceParent Of(string sql) => TraceParent.Of(Encoding.UTF8.GetBytes(sql));

@@ -88,6 +88,7 @@ public sealed class HealthMachineTests
     [Fact]
     public void Up_means_that_fewer_than_fall_checks_failed_in_a_row_since_it_came_up() =>
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 5], Gen.Bool.Array[0, 60])
+            .Seeded()
             .Sample(
                 (rise, fall, results) =>
                 {

@@ -10,21 +10,23 @@ public sealed class PolicyTests
 
     [Fact]
     public void Round_robin_gives_each_its_weight_in_every_cycle() =>
-        s_weights.Sample(weights =>
-        {
-            var candidates = Members.Candidates(weights);
-            for (var cycle = 0; cycle < 3; cycle++)
+        s_weights
+            .Seeded()
+            .Sample(weights =>
             {
-                var chosen = Enumerable
-                    .Range(0, weights.Sum())
-                    .Select(_ => Choose(BalanceKind.RoundRobin, candidates))
-                    .ToList();
-                Assert.Equal(
-                    weights,
-                    candidates.Select(candidate => chosen.Count(member => member == candidate.Member))
-                );
-            }
-        });
+                var candidates = Members.Candidates(weights);
+                for (var cycle = 0; cycle < 3; cycle++)
+                {
+                    var chosen = Enumerable
+                        .Range(0, weights.Sum())
+                        .Select(_ => Choose(BalanceKind.RoundRobin, candidates))
+                        .ToList();
+                    Assert.Equal(
+                        weights,
+                        candidates.Select(candidate => chosen.Count(member => member == candidate.Member))
+                    );
+                }
+            });
 
     [Fact]
     public void Round_robin_begins_with_the_first_and_goes_on_in_order()
@@ -51,6 +53,7 @@ public sealed class PolicyTests
     [Fact]
     public void Leastconn_keeps_loads_within_one_connection_whatever_ends_meanwhile() =>
         Gen.Select(Gen.Int[2, 6], Gen.Int[0, 1000].Array[1, 200])
+            .Seeded()
             .Sample(
                 (count, picks) =>
                 {
@@ -71,20 +74,27 @@ public sealed class PolicyTests
 
     [Fact]
     public void Leastconn_fills_by_weight() =>
-        s_weights.Sample(weights =>
-        {
-            var candidates = Members.Candidates(weights);
-            for (var i = 1; i <= 10 * weights.Sum(); i++)
-                Choose(BalanceKind.LeastConn, candidates).Take(i);
+        s_weights
+            .Seeded()
+            .Sample(weights =>
+            {
+                var candidates = Members.Candidates(weights);
+                for (var i = 1; i <= 10 * weights.Sum(); i++)
+                    Choose(BalanceKind.LeastConn, candidates).Take(i);
 
-            Assert.All(candidates, candidate =>
-                Assert.InRange(candidate.Member.Active, (int)(9 * candidate.Weight), (int)(11 * candidate.Weight) + 1)
-            );
-        });
+                Assert.All(candidates, candidate =>
+                    Assert.InRange(
+                        candidate.Member.Active,
+                        (int)(9 * candidate.Weight),
+                        (int)(11 * candidate.Weight) + 1
+                    )
+                );
+            });
 
     [Fact]
     public void Source_sends_a_client_to_the_same_target_and_moves_only_those_whose_target_is_gone() =>
         Gen.Select(Gen.Int[2, 8], Gen.ULong.Array[50, 50], Gen.Int[0, 7])
+            .Seeded()
             .Sample(
                 (count, clients, gone) =>
                 {
@@ -138,6 +148,7 @@ public sealed class PolicyTests
     [Fact]
     public void Moving_one_connection_at_a_time_ends_with_everybody_having_their_share() =>
         Gen.Select(s_weights, Gen.Int[0, 40].Array[8, 8])
+            .Seeded()
             .Sample(
                 (weights, active) =>
                 {

@@ -43,6 +43,14 @@ public sealed partial class StyleTests
             select $"{source.Path}: {match.Value.Trim()} has no reason (// ...) on its line"
         );
 
+    [Fact]
+    public void Property_tests_are_seeded() =>
+        Repository.AssertNone(
+            Repository
+                .Sources.Where(source => source.Text.Contains("using CsCheck;", StringComparison.Ordinal))
+                .SelectMany(source => source.Find(Unseeded()))
+        );
+
     /// <summary>A noun or a verb describes a thing better than "What it does".</summary>
     [Fact]
     public void A_summary_begins_with_a_noun_or_a_verb()
@@ -69,6 +77,9 @@ public sealed partial class StyleTests
 
     [GeneratedRegex(@"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bThread\.Sleep\b|\bTask\.Wait(?:All|Any)\b")]
     private static partial Regex Blocking();
+
+    [GeneratedRegex(@"(?<!\.Seeded\(\)\s*)\.Sample\w*\(")]
+    private static partial Regex Unseeded();
 
     [GeneratedRegex(@"\basync void\b")]
     private static partial Regex AsyncVoid();

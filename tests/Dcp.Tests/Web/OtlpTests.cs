@@ -189,6 +189,7 @@ public sealed class OtlpTests
         Assert.Null(OtlpResponse.Problem([0x0a, 0xff], "metrics"));
         Assert.Null(OtlpResponse.Problem("not protobuf at all"u8, "metrics"));
         Gen.Byte.Array[0, 40]
+            .Seeded()
             .Sample(bytes => OtlpResponse.Problem(bytes, "metrics") is null or { Length: < 400 }, iter: 10_000);
     }
 

@@ -13,6 +13,7 @@ public sealed class LatencyHistogramTests
     [Fact]
     public void Merged_histograms_are_the_histogram_of_all_values() =>
         Gen.Select(Latencies, Latencies)
+            .Seeded()
             .Sample(
                 (one, other) =>
                 {
@@ -30,34 +31,41 @@ public sealed class LatencyHistogramTests
 
     [Fact]
     public void Histograms_survive_encoding_and_decoding() =>
-        Latencies.Sample(
-            values =>
-            {
-                var original = Of(values);
-                var decoded = LatencyHistogram.FromBase64(original.ToBase64());
+        Latencies
+            .Seeded()
+            .Sample(
+                values =>
+                {
+                    var original = Of(values);
+                    var decoded = LatencyHistogram.FromBase64(original.ToBase64());
 
-                Assert.Equal(original.Count, decoded.Count);
-                foreach (var percentile in Percentiles)
-                    Assert.Equal(original.PercentileMs(percentile), decoded.PercentileMs(percentile));
-            },
-            iter: 50
-        );
+                    Assert.Equal(original.Count, decoded.Count);
+                    foreach (var percentile in Percentiles)
+                        Assert.Equal(original.PercentileMs(percentile), decoded.PercentileMs(percentile));
+                },
+                iter: 50
+            );
 
     [Fact]
     public void The_package_reads_what_is_encoded() =>
-        Latencies.Sample(
-            values =>
-            {
-                var original = Of(values);
-                var buffer = ByteBuffer.Allocate(Convert.FromBase64String(original.ToBase64()));
-                var decoded = HistogramEncoding.DecodeFromCompressedByteBuffer(buffer, 0);
+        Latencies
+            .Seeded()
+            .Sample(
+                values =>
+                {
+                    var original = Of(values);
+                    var buffer = ByteBuffer.Allocate(Convert.FromBase64String(original.ToBase64()));
+                    var decoded = HistogramEncoding.DecodeFromCompressedByteBuffer(buffer, 0);
 
-                Assert.Equal(original.Count, decoded.TotalCount);
-                foreach (var percentile in Percentiles)
-                    Assert.Equal(original.PercentileMs(percentile), decoded.GetValueAtPercentile(percentile) / 1000.0);
-            },
-            iter: 50
-        );
+                    Assert.Equal(original.Count, decoded.TotalCount);
+                    foreach (var percentile in Percentiles)
+                        Assert.Equal(
+                            original.PercentileMs(percentile),
+                            decoded.GetValueAtPercentile(percentile) / 1000.0
+                        );
+                },
+                iter: 50
+            );
 
     [Fact]
     public void Every_cut_of_an_encoding_is_refused()

@@ -65,6 +65,7 @@ public sealed class PasswordFileTests : IDisposable
     [Fact]
     public void Entries_with_escaped_characters_are_found() =>
         Gen.Select(Gen.String[Gen.Char[@" *:\#abü"], 1, 8], Gen.String[Gen.Char[@" *:\#abü"], 1, 8])
+            .Seeded()
             .Sample(
                 (host, password) =>
                     PasswordFile.Find([$"{Escape(host)}:*:d:*:{Escape(password)}"], host, 6432, "d", "u") == password

@@ -18,6 +18,7 @@ public sealed class FairShareTests
     [Fact]
     public void All_is_given_out_or_all_are_content() =>
         Gen.Select(Gen.Int[0, 1000], Gen.Int[0, 300].Array[1, 8])
+            .Seeded()
             .Sample(
                 (available, wanted) =>
                 {

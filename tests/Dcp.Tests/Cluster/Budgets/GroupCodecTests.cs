@@ -85,6 +85,7 @@ public sealed class GroupCodecTests
     public void Any_bytes_are_decoded_or_refused() =>
         Gen
             .Byte.Array[0, 200]
+            .Seeded()
             .Sample(bytes =>
             {
                 byte[] all = [0xDC, 1, .. bytes];
@@ -94,6 +95,7 @@ public sealed class GroupCodecTests
     [Fact]
     public void Truncated_messages_are_refused() =>
         Gen.Int[0, 30]
+            .Seeded()
             .Sample(length =>
             {
                 var bytes = GroupCodec.Encode(new BudgetRequest(1, 2, "pool app/alice", 3));

@@ -274,6 +274,7 @@ public sealed class HaproxyImportTests
     {
         var lines = Usual.Split('\n');
         Gen.Select(Gen.Int[0, lines.Length - 1].Array[0, 40], Gen.String.Array[0, 5])
+            .Seeded()
             .Sample(
                 (picks, junk) =>
                 {

@@ -156,6 +156,7 @@ public sealed class HbaRulesTests
     [Fact]
     public void A_network_holds_exactly_the_addresses_that_begin_like_it() =>
         Gen.Select(Gen.UInt, Gen.UInt, Gen.Int[0, 32])
+            .Seeded()
             .Sample(
                 (network, address, bits) =>
                 {
@@ -175,6 +176,7 @@ public sealed class HbaRulesTests
     [Fact]
     public void Any_text_is_read_without_an_exception() =>
         Gen.String[Gen.Char["host loca\"#,@+/=.:0129alsmd5\t\n"], 0, 200]
+            .Seeded()
             .Sample(text =>
             {
                 Rules(text, out _);

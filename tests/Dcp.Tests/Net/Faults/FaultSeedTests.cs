@@ -39,11 +39,11 @@ public sealed class FaultSeedTests
 
     [Fact]
     public void After_random_faults_nothing_is_left_open_and_all_data_is_correct() =>
-        Gen.Int.Sample(seed => Play(seed), iter: 100, threads: 1);
+        Gen.Int.Seeded().Sample(seed => Play(seed), iter: 100, threads: 1);
 
     [Fact]
     public void The_same_seed_brings_the_same_faults_and_the_same_run() =>
-        Gen.Int.Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 10, threads: 1);
+        Gen.Int.Seeded().Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 10, threads: 1);
 
     [Fact]
     public void A_plan_says_what_it_does()

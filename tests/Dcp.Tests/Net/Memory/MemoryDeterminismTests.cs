@@ -74,7 +74,7 @@ public sealed class MemoryDeterminismTests
 
     [Fact]
     public void The_same_seed_gives_the_same_run() =>
-        Gen.Int.Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 20, threads: 1);
+        Gen.Int.Seeded().Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 20, threads: 1);
 
     [Fact]
     public void Without_a_seed_runs_are_the_same() => Assert.Equal(Play(null), Play(null));

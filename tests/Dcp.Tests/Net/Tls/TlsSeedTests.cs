@@ -43,5 +43,5 @@ public sealed class TlsSeedTests
 
     [Fact]
     public void After_random_faults_nothing_is_left_open_and_all_data_is_correct() =>
-        Gen.Int.Sample(Play, iter: 60, threads: 1);
+        Gen.Int.Seeded().Sample(Play, iter: 60, threads: 1);
 }

@@ -169,6 +169,7 @@ public sealed class BackendLoginTests
                 Gen.OneOf(Gen.Byte[0, 12].Array[0, 12], Gen.Byte.Array[0, 30])
             )
             .Array[1, 8]
+            .Seeded()
             .Sample(
                 messages =>
                 {

@@ -57,6 +57,7 @@ public sealed class ScramTests
     [Fact]
     public void Any_password_and_binding_log_in_and_any_other_password_does_not() =>
         Gen.Select(Gen.String, Gen.String, Gen.Int[0, 2])
+            .Seeded()
             .Sample(
                 (password, other, flag) =>
                 {
@@ -197,6 +198,7 @@ public sealed class ScramTests
         var salt = Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ==");
         var verifier = ScramVerifier.FromKeys(ScramKeys.Derive("pencil"u8, salt, 4096), salt, 4096);
         Gen.Select(Gen.Int[0, ClientFinal.Length - 1], Gen.Byte)
+            .Seeded()
             .Sample(
                 (at, value) =>
                 {

@@ -8,6 +8,7 @@ public sealed class MessageAssemblerTests
     [Fact]
     public void Any_split_of_any_stream_gives_the_same_messages() =>
         Gen.Select(Streams.Messages, Streams.Cuts)
+            .Seeded()
             .Sample(
                 (messages, cuts) =>
                 {
@@ -74,6 +75,7 @@ public sealed class MessageAssemblerTests
     [Fact]
     public void Any_split_of_startup_packets_gives_the_same_packets() =>
         Gen.Select(Gen.Byte.Array[4, 300].Array[1, 4], Streams.Cuts)
+            .Seeded()
             .Sample(
                 (packets, cuts) =>
                 {

@@ -10,6 +10,7 @@ public sealed class MessageScannerTests
     [Fact]
     public void Any_split_of_any_stream_gives_the_same_messages() =>
         Gen.Select(Streams.Messages, Streams.Cuts)
+            .Seeded()
             .Sample(
                 (messages, cuts) =>
                 {
@@ -38,6 +39,7 @@ public sealed class MessageScannerTests
     [Fact]
     public void A_relay_that_drops_messages_can_write_split_headers_again() =>
         Gen.Select(Streams.Messages, Streams.Cuts)
+            .Seeded()
             .Sample(
                 (messages, cuts) =>
                 {
@@ -72,6 +74,7 @@ public sealed class MessageScannerTests
     [Fact]
     public void Whole_messages_are_taken_in_one_step_and_the_rest_step_by_step() =>
         Gen.Select(Streams.Messages, Streams.Cuts)
+            .Seeded()
             .Sample(
                 (messages, cuts) =>
                 {

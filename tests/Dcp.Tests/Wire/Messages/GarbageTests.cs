@@ -46,6 +46,7 @@ public sealed class GarbageTests
     [Fact]
     public void Garbage_and_mutated_bodies_never_throw() =>
         Gen.OneOf(Gen.Byte.Array[0, 60], Gen.Byte[0, 3].Array[0, 60], s_mutated)
+            .Seeded()
             .Sample(
                 body =>
                 {
@@ -58,6 +59,7 @@ public sealed class GarbageTests
     [Fact]
     public void Bytes_after_a_messages_body_are_ignored() =>
         Gen.Select(Gen.OneOf(Gen.Byte[0, 3].Array[0, 40], s_mutated), Gen.Byte.Array[1, 40])
+            .Seeded()
             .Sample(
                 (body, behind) =>
                 {

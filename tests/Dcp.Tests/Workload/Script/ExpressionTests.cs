@@ -120,6 +120,7 @@ public sealed class ExpressionTests
     [Fact]
     public void Any_text_is_an_expression_or_refused() =>
         Gen.String[Gen.Char[":a1.e+-*/%(), \trandom_<=>notcsewh|#~"], 0, 30]
+            .Seeded()
             .Sample(text =>
             {
                 try
@@ -135,6 +136,7 @@ public sealed class ExpressionTests
     [Fact]
     public void Random_numbers_are_within_their_bounds() =>
         Gen.Select(Gen.Int, Gen.Long[-1_000_000, 1_000_000], Gen.Long[0, 1_000_000], Gen.Double[0.01, 50])
+            .Seeded()
             .Sample(
                 (seed, from, length, parameter) =>
                 {

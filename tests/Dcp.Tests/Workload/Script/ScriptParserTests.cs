@@ -143,6 +143,7 @@ public sealed class ScriptParserTests
     [Fact]
     public void Any_text_is_a_script_or_refused() =>
         Gen.String[Gen.Char["\\:;'\"$-/*()\n aset1gbcommit"], 0, 60]
+            .Seeded()
             .Sample(text =>
             {
                 try

@@ -11,37 +11,43 @@ public sealed class TrainEventGeneratorTests
 
     [Fact]
     public void Every_event_is_within_what_events_can_be() =>
-        Gen.Int.Sample(seed => Generate(seed, 3).ForEach(CheckRanges));
+        Gen.Int.Seeded().Sample(seed => Generate(seed, 3).ForEach(CheckRanges));
 
     [Fact]
     public void The_same_seed_makes_the_same_events() =>
-        Gen.Int.Sample(seed => Assert.Equal(Generate(seed, 3), Generate(seed, 3)), iter: 20);
+        Gen.Int.Seeded().Sample(seed => Assert.Equal(Generate(seed, 3), Generate(seed, 3)), iter: 20);
 
     [Fact]
     public void Flags_are_set_as_often_as_they_should_be() =>
-        Gen.Int.Sample(
-            seed =>
-            {
-                List<JsonElement> payloads =
-                [
-                    .. Generate(seed, 2_000).Select(e => JsonDocument.Parse(e.Payload).RootElement),
-                ];
+        Gen
+            .Int.Seeded()
+            .Sample(
+                seed =>
+                {
+                    List<JsonElement> payloads =
+                    [
+                        .. Generate(seed, 2_000).Select(e => JsonDocument.Parse(e.Payload).RootElement),
+                    ];
 
-                // Five standard deviations of 2,000 draws are below 6 %.
-                Assert.InRange(
-                    Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("onTrack")),
-                    0.74,
-                    0.86
-                );
-                Assert.InRange(
-                    Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("fleeted")),
-                    0.14,
-                    0.26
-                );
-                Assert.InRange(Share(payloads, p => p.GetProperty("train").GetProperty("withinLimits")), 0.44, 0.56);
-            },
-            iter: 10
-        );
+                    // Five standard deviations of 2,000 draws are below 6 %.
+                    Assert.InRange(
+                        Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("onTrack")),
+                        0.74,
+                        0.86
+                    );
+                    Assert.InRange(
+                        Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("fleeted")),
+                        0.14,
+                        0.26
+                    );
+                    Assert.InRange(
+                        Share(payloads, p => p.GetProperty("train").GetProperty("withinLimits")),
+                        0.44,
+                        0.56
+                    );
+                },
+                iter: 10
+            );
 
     [Fact]
     public void Every_type_occurs() =>
