@@ -258,15 +258,16 @@ internal sealed class SideEffects
         return MayEndWithComment(before) || (before.TrimEnd(Between) is [.. var owner, (byte)'.'] && !IsTable(owner));
     }
 
-    /// <summary>The text ends with a name that stands alone, so a dot after it is followed by a column.</summary>
-    private static bool IsTable(ReadOnlySpan<byte> text)
+    /// <summary>The text ends with the name of a table, so a dot after it is followed by a column.</summary>
+    /// <param name="parts">The most parts that the name may have: database, schema and table.</param>
+    private static bool IsTable(ReadOnlySpan<byte> text, int parts = 3)
     {
         var start = text is [.. var quoted, (byte)'"'] ? Math.Max(0, quoted.LastIndexOf((byte)'"')) : text.Length;
         while (start > 0 && SqlReader.IsWordPart(text[start - 1]))
             start--;
-        return text[start..] is [not (byte)'$', ..]
-            && !text[..start].TrimEnd(Between).EndsWith((byte)'.')
-            && !MayEndWithComment(text[..start]);
+        if (parts == 0 || text[start..] is [] or [(byte)'$', ..] || MayEndWithComment(text[..start]))
+            return false;
+        return text[..start].TrimEnd(Between) is not [.. var owner, (byte)'.'] || IsTable(owner, parts - 1);
     }
 
     private static bool MayEndWithComment(ReadOnlySpan<byte> text)

@@ -52,7 +52,7 @@ internal static class StateScan
                 (byte)'&' => rest is not [(byte)'"', ..],
                 (byte)'n' or (byte)'N' => !reads || at == 0 || !Begins(sql[(at - 1)..], "into"u8),
                 (byte)'p' or (byte)'P' => !IsOfInterest(rest),
-                _ => (calls = true) && !known.MayCallByDot(rest[(rest.IndexOf((byte)'.') + 1)..]),
+                _ => !FollowsValue(sql, at, out var name) || ((calls = true) && !known.MayCallByDot(name)),
             };
             if (!isPlain)
                 return false;
@@ -83,6 +83,19 @@ internal static class StateScan
     /// <param name="calls">False if the text is known to call no function.</param>
     internal static bool MayDraw(ReadOnlySpan<byte> sql, bool calls = true) =>
         !OnlyReads(sql) || (calls && sql.Contains((byte)'('));
+
+    /// <summary>The dot after this mark may follow a value, and is not within a number, a name or a path.</summary>
+    private static bool FollowsValue(ReadOnlySpan<byte> sql, int mark, out ReadOnlySpan<byte> after)
+    {
+        var dot = sql[mark + 1] == '.' ? mark + 1 : mark + 2;
+        after = sql[(dot + 1)..];
+        return sql[dot - 1] switch
+        {
+            (byte)'/' => sql[..dot].EndsWith("*/"u8),
+            >= (byte)'0' and <= (byte)'9' => sql[..dot].TrimEnd("0123456789"u8).EndsWith((byte)'$'),
+            _ => true,
+        };
+    }
 
     /// <summary>The text continues pg_temp or pg_prepared_statements after the first letter.</summary>
     private static bool IsOfInterest(ReadOnlySpan<byte> rest) =>

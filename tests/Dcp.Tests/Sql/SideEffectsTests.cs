@@ -58,6 +58,7 @@ public sealed class SideEffectsTests
     [InlineData("select 1; select isn_weak(true)", "Calls, Lasts, Keeps")]
     [InlineData("select set_limit, isn_weak from t where \"set_limit\" = 1 and t.set_limit in (1, 2)", "None")]
     [InlineData("select 1; select set_limit from t", "None")]
+    [InlineData("select 1; select \"public\".\"User\".\"set_limit\", app.s_42.t.set_limit from t", "None")]
     [InlineData("insert into set_limits values (1), (2)", "None")]
     public void A_function_counts_where_it_is_called(string sql, string expected)
     {

@@ -185,6 +185,14 @@ public sealed class StateScanTests
         });
     }
 
+    [Theory]
+    [InlineData("select tenant_42.users.id, t10.nextval from tenant_42.users, t10")]
+    [InlineData("select 10.5, '12:00:00.123' from hosts where name = 'web01.example.com'")]
+    [InlineData("select * from files where name in ('backup-2024.tar.gz', '/app/.env.local')")]
+    [InlineData("select \"public\".\"User\".\"id\", (address).city from \"public\".\"User\" where id = $1")]
+    public void Dots_in_names_numbers_and_strings_leave_a_statement_plain(string sql) =>
+        Assert.True(StateScan.IsPlain(Encoding.UTF8.GetBytes(sql)));
+
     [Fact]
     public void Names_of_custom_settings_are_noted()
     {
