@@ -51,6 +51,34 @@ public sealed class RestedServerTests
         world.AssertClean();
     }
 
+    /// <summary>A backend that stands still after its answer to dcp's Sync, and has not read the request.</summary>
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task After_a_sign_of_life_only_the_idle_timeout_moves_a_request(bool isTimeout, bool comesAtOnce)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = Rested(world);
+        var backend = Assert.Single(world.Database.Backends);
+        backend.IsDeaf = true;
+        client.Query("echo late");
+        world.Run();
+
+        backend.Say(connection => BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle));
+        if (!comesAtOnce)
+            world.Run();
+        backend.Kill(isTimeout ? s_timeout : s_restart);
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(isTimeout ? null : SqlState.AdminShutdown, client.Fatal?.SqlState);
+        Assert.Equal(isTimeout ? ["echo late"] : [], world.Database.ExecutedOf("echo late"));
+        if (isTimeout)
+            Assert.Equal("late", client.Take().Row);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task Requests_behind_a_moved_one_follow_it_in_order()
     {

@@ -340,6 +340,23 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
+    public async Task A_server_that_is_ended_right_after_its_login_costs_no_client_its_own()
+    {
+        await using var world = World.Start();
+        world.Database.Behaviour = LoginBehaviour.TimedOut;
+        var client = world.Join();
+        world.Run();
+        Assert.True(world.Database.LoginCount > 0);
+
+        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.AdvanceSeconds(20);
+
+        Assert.Null(client.Fatal);
+        Assert.Equal("fine", client.Ask("echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Logins_that_fail_together_count_as_one_failure()
     {
         await using var world = World.Start("server_login_retry = 15\ndefault_pool_size = 4");

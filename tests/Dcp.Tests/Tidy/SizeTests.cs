@@ -20,7 +20,7 @@ public sealed class SizeTests
         ["Dcp.Server.Targets.TargetSet"] = 670,
         ["Dcp.Server.Session.ClientRelay"] = 634,
         ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
-        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 946,
+        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,
     };
 
     private static readonly Dictionary<string, int> s_longFunctions = new()

@@ -109,7 +109,7 @@ internal static partial class ServerLogin
         if (failure is null)
             await LocalityProbe.LearnAsync(server, member, time.Left);
         if (failure is null && !server.IsUsable)
-            failure = Unreachable("server was not ready after its login");
+            failure = Away("server was not ready after its login");
         if (failure is not null)
             connection.Abort();
 
@@ -146,7 +146,12 @@ internal static partial class ServerLogin
                 {
                     server.LoggedIn(state.Parameters, state.ProcessId, state.CancelKey);
                     server.Pool.Set.Notices.Heard(server, state.Notices);
-                    return UnaskedMessages.Read(server) is { } reason ? Unreachable(reason) : null;
+                    if (UnaskedMessages.Read(server) is not { } reason)
+                        return null;
+                    // The database has accepted the login and then ended the session, so the next one may work.
+                    return connection.Input is [(byte)BackendCode.ErrorResponse, ..]
+                        ? Away(reason)
+                        : Unreachable(reason);
                 }
 
                 if (step == LoginStep.Failed)
@@ -219,10 +224,7 @@ internal static partial class ServerLogin
             return null;
 
         // The next server need not ask again, so clients do not see this error.
-        return Unreachable("server was not ready after its login") with
-        {
-            Away = true,
-        };
+        return Away("server was not ready after its login");
     }
 
     /// <summary>

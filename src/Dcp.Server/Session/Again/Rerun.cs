@@ -12,7 +12,8 @@ namespace Dcp.Server.Session;
 /// <remarks>
 /// <code>
 /// reason       request                              sign in the answer                 runs again          at most
-/// Ended        first on a server that was idle      the end, before any sign of life   on another server   5 times
+/// Ended        first on a server that was idle      the end, before any sign of life;  on another server   5 times
+///                                                   or 57P05 first, then the end
 /// Drained      on CockroachDB, nothing behind it    57P01 alone, then the end          on another server   5 times
 /// Refused      on a standby                         an error of standbys, or the end   on the primary      once
 /// Stale        prepares or describes a statement    0A000                              with a new one      once
@@ -156,6 +157,8 @@ internal sealed class Rerun(ClientSession session)
         // In a batch without its Sync, the server has only answered dcp's own questions.
         if (server.Replies.IsBatchOpen)
             return Verdict.Pass;
+        if (Has(RerunReasons.Ended) && LookForEnd(server, RerunReasons.Ended) is var timeout and not Verdict.Pass)
+            return timeout;
         if (Has(RerunReasons.Drained) && LookForEnd(server, RerunReasons.Drained) is var end and not Verdict.Pass)
             return end;
         if ((_possible & ~(RerunReasons.Ended | RerunReasons.Drained)) == 0)
@@ -235,7 +238,7 @@ internal sealed class Rerun(ClientSession session)
     private Verdict LookForEnd(ServerConnection server, RerunReasons reason)
     {
         _reason = reason;
-        var verdict = _unbegun.Look(server);
+        var verdict = _unbegun.Look(server, reason);
         // Data of a COPY behind the request cannot be put back.
         var mayMove = _moves < MostMoves && _taken <= _record.Present.Length;
         return verdict == Verdict.Again && !mayMove ? Verdict.Pass : verdict;

@@ -58,11 +58,13 @@ internal sealed class UnbegunRequest(ClientSession session)
     /// </summary>
     /// <remarks>
     /// A server answers the Sync before it reads the request behind it, so a server that closes without that answer has
-    /// not begun the request. A broken connection proves nothing, as the answer may be lost with it. Without a Sync,
-    /// only a goodbye (57P01) of a draining node counts: it runs nothing after the end of a connection's transaction,
-    /// so a request that is answered only by this has not been begun.
+    /// not begun the request. A broken connection proves nothing, as the answer may be lost with it. After that answer,
+    /// only 57P05 counts: the Sync starts idle_session_timeout again, and the request would have stopped it. Without a
+    /// Sync, only a goodbye (57P01) of a draining node counts: it runs nothing after the end of a connection's
+    /// transaction, so a request that is answered only by this has not been begun.
     /// </remarks>
-    internal Rerun.Verdict Look(ServerConnection server)
+    /// <param name="reason">Ended or Drained.</param>
+    internal Rerun.Verdict Look(ServerConnection server, RerunReasons reason)
     {
         // The server's last error may follow messages that it sent unasked.
         if (AwaitsLife)
@@ -84,7 +86,7 @@ internal sealed class UnbegunRequest(ClientSession session)
             AwaitsLife = false;
         }
 
-        if (!isError || (!AwaitsLife && !IsShutdownError(body, isAlone: total == input.Length)))
+        if (!isError || !(AwaitsLife || IsGoodbye(body, reason, isAlone: total == input.Length)))
             return Rerun.Verdict.Pass;
         if (!connection.IsAlive)
             return Rerun.Verdict.Again;
@@ -95,8 +97,11 @@ internal sealed class UnbegunRequest(ClientSession session)
             : Rerun.Verdict.Pass;
     }
 
-    private bool IsShutdownError(ReadOnlySpan<byte> error, bool isAlone) =>
-        isAlone
-        && session.Reactor.Elapsed(_sentAt, _heardAt ?? session.Reactor.Now) < s_longestUnbegun
-        && ShutdownError.Is(error);
+    private bool IsGoodbye(ReadOnlySpan<byte> error, RerunReasons reason, bool isAlone) =>
+        reason == RerunReasons.Ended
+            ? ErrorFields.TryParse(error, out var fields)
+                && fields is { IsFatal: true, SqlState: SqlState.IdleSessionTimeout }
+            : isAlone
+                && session.Reactor.Elapsed(_sentAt, _heardAt ?? session.Reactor.Now) < s_longestUnbegun
+                && ShutdownError.Is(error);
 }

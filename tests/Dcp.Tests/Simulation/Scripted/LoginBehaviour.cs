@@ -1,3 +1,6 @@
+using Dcp.Net;
+using Dcp.Wire;
+
 namespace Dcp.Tests.Simulation.Scripted;
 
 /// <summary>Behavior of a scripted database at a login.</summary>
@@ -15,6 +18,9 @@ internal enum LoginBehaviour
     /// <summary>Accepts the login, and closes the connection immediately afterwards.</summary>
     CloseAfterwards,
 
+    /// <summary>Accepts the login, and sends the error of idle_session_timeout with the answer.</summary>
+    TimedOut,
+
     /// <summary>Accepts the login, and sends a notice with the answer.</summary>
     Chatty,
 
@@ -26,4 +32,18 @@ internal enum LoginBehaviour
 
     /// <summary>Answers in another protocol.</summary>
     Garbage,
+}
+
+internal static class LoginBehaviours
+{
+    /// <summary>Writes the message that follows the login's ReadyForQuery, if there is one.</summary>
+    internal static void WriteAfterLogin(this LoginBehaviour behaviour, Connection connection)
+    {
+        if (behaviour == LoginBehaviour.Chatty)
+            BackendMessages.WriteNoticeResponse(connection, ErrorFields.Create("NOTICE", "00000", "welcome"));
+        else if (behaviour == LoginBehaviour.TimedOut)
+            BackendMessages.WriteErrorResponse(connection, ErrorFields.Fatal(SqlState.IdleSessionTimeout, "too idle"));
+        else if (behaviour == LoginBehaviour.OutOfStep)
+            BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle);
+    }
 }

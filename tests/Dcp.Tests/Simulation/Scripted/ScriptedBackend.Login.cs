@@ -87,10 +87,7 @@ internal sealed partial class ScriptedBackend
         if (_database.Behaviour == LoginBehaviour.Warning)
             BackendMessages.WriteNoticeResponse(_connection, ErrorFields.Create("WARNING", "01000", "password ends"));
         BackendMessages.WriteReadyForQuery(_connection, Status);
-        if (_database.Behaviour == LoginBehaviour.Chatty)
-            BackendMessages.WriteNoticeResponse(_connection, ErrorFields.Create("NOTICE", "00000", "welcome"));
-        if (_database.Behaviour == LoginBehaviour.OutOfStep)
-            BackendMessages.WriteReadyForQuery(_connection, Status);
+        _database.Behaviour.WriteAfterLogin(_connection);
         _connection.Flush();
     }
 
