@@ -26,6 +26,13 @@ public sealed class ReadsTests
             await primary.ExecuteAsync("create table t (a int)");
         await pooler.WaitForLogAsync($"server app/127.0.0.1:{cluster.Standbys[0].Port} is too far behind");
         await pooler.UntilAsync("SHOW TARGETS", targets => targets.Contains("|lag ", StringComparison.Ordinal));
+        // The other standby may still be behind by less than max_lag.
+        await using (var other = await cluster.Standbys[1].ConnectAsync("app", Users.Trust))
+        {
+            while (await other.ScalarAsync("select count(*) from pg_class where relname = 't'") != "1")
+                await Task.Delay(20, TestContext.Current.CancellationToken);
+        }
+
         Assert.Equal("0", await client.ScalarAsync("select count(*) from t"));
 
         await standby.ExecuteAsync("select pg_wal_replay_resume()");

@@ -6,6 +6,9 @@ namespace Dcp.SystemTests.Bench;
 
 public sealed class BenchTests : IDisposable
 {
+    /// <summary>A round includes its logins, which the database is slow to answer on a busy machine.</summary>
+    private const string Seconds = "3";
+
     // A bound for what never ends.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
@@ -27,9 +30,8 @@ public sealed class BenchTests : IDisposable
             "2,4",
             "--rounds",
             "1",
-            // The time includes the logins, which the database itself is slow to answer on a busy machine.
             "--seconds",
-            "2",
+            Seconds,
             "--scale",
             "1"
         );
@@ -83,7 +85,7 @@ public sealed class BenchTests : IDisposable
             "--rounds",
             "1",
             "--seconds",
-            "1",
+            Seconds,
             "--scale",
             "1"
         );
@@ -107,7 +109,7 @@ public sealed class BenchTests : IDisposable
             "--rounds",
             "1",
             "--seconds",
-            "1",
+            Seconds,
             "--scale",
             "1"
         );

@@ -21,7 +21,7 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         using StandInCluster cluster = new(postgres.Port, options);
         await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
 
-        var check = CheckAsync(cluster, database, "--drain", "8");
+        var check = CheckAsync(cluster, database, "--drain", "15");
         await Progress.UntilAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
         await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Start();

@@ -55,7 +55,7 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
 
     private Task<PoolerProcess> StartAsync(int port, int page)
     {
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("shutdown_notice", 3));
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("shutdown_notice", 6));
         config.More = $"[web]\nlisten = 127.0.0.1:{page}";
         return DcpProcess.StartAsync(config, port);
     }

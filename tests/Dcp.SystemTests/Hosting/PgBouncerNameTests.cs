@@ -121,7 +121,7 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
         await DcpBinary.PathAsync();
         var program = DcpBinary.CopyTo(_files.Path);
         if (how == "copy")
-            File.Copy(program, Program);
+            DcpBinary.Copy([program], Program);
         else if (how == "hard link")
             (await Tool.RunAsync("ln", [program, Program])).EnsureSuccess();
         else

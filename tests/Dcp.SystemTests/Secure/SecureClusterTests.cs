@@ -242,7 +242,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         await using var admin = await site.Server.ConnectAsync("postgres", Users.Admin);
         while (
             await admin.ScalarAsync(
-                "select count(*) from pg_stat_activity where usename = 'bob' and query like '%pg_sleep%'"
+                "select count(*) from pg_stat_activity where usename = 'bob' and wait_event = 'PgSleep'"
             ) != "1"
         )
             await Task.Delay(20, TestContext.Current.CancellationToken);

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
@@ -19,13 +21,20 @@ internal static class DcpBinary
         var binary = Built.Value.IsCompletedSuccessfully
             ? Built.Value.Result
             : throw new InvalidOperationException("Not built yet.");
-        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(binary)!))
-        {
-            if (!file.EndsWith(".dbg", StringComparison.Ordinal) && !file.EndsWith(".pdb", StringComparison.Ordinal))
-                File.Copy(file, Path.Combine(directory, Path.GetFileName(file)));
-        }
-
+        var files = Directory.GetFiles(Path.GetDirectoryName(binary)!);
+        Copy(files.Where(file => Path.GetExtension(file) is not (".dbg" or ".pdb")), directory);
         return Path.Combine(directory, Path.GetFileName(binary));
+    }
+
+    /// <summary>
+    /// Copies programs in another process. Here, another test's child could inherit the open copy, and a program cannot
+    /// be started while it is open for writing.
+    /// </summary>
+    public static void Copy(IEnumerable<string> programs, string to)
+    {
+        using var copy = Process.Start("cp", ["--preserve=mode", .. programs, to]);
+        copy.WaitForExit();
+        Assert.Equal(0, copy.ExitCode);
     }
 
     private static async Task<string> BuildAsync()

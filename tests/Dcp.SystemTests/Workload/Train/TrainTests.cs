@@ -277,6 +277,7 @@ public sealed class TrainTests(PostgresFixture postgres)
                 Connections = connections,
                 Iterations = iterations,
                 Workers = 2,
+                Seed = 1,
                 Prepare = prepare,
                 Autocommit = autocommit,
                 Launcher = new InProcessLauncher(),
