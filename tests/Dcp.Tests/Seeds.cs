@@ -9,8 +9,8 @@ internal static class Seeds
         Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is not null || Check.Time > 0 || Check.Seed is not null;
 
     /// <summary>
-    /// The same cases in every run, on any number of threads. <c>./test --slow</c> and <c>CsCheck_Time</c> search for
-    /// new ones instead, and <c>CsCheck_Seed</c> repeats one that they have found.
+    /// The same cases in every run, on any number of threads: to repeat a failure, run again without the seed that it
+    /// prints. <c>./test --slow</c> and <c>CsCheck_Time</c> search for new cases instead, and their seeds work.
     /// </summary>
     internal static Gen<T> Seeded<T>(this Gen<T> cases) => s_searches ? cases : new Numbered<T>(cases);
 

@@ -111,7 +111,7 @@ internal sealed class PoolerEndPoint(string socket)
                 }
                 catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, done))
                 {
-                    // The kernel has the result: this process was late, and not the database.
+                    // The database is not the late one: the kernel has its result, or has not been asked yet.
                     await step.WaitAsync(limit, clock).ConfigureAwait(false);
                 }
             }

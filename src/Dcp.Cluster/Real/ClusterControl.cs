@@ -101,8 +101,8 @@ internal static class ClusterControl
     }
 
     /// <summary>
-    /// The other host that suits an address best, in the order of <see cref="Cib"/>; null if none can take it. From a
-    /// worse one, Pacemaker would move the address again.
+    /// The other host that suits an address best; null if none can take it. From one that lacks its files or its
+    /// database, Pacemaker would move the address again (<see cref="Cib"/>).
     /// </summary>
     internal static string? BestHost(string? from, ClusterView view) =>
         view
