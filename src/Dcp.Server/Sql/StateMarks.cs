@@ -62,12 +62,17 @@ internal ref struct StateMarks(ReadOnlySpan<byte> sql)
         return false;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsMark(ReadOnlySpan<byte> rest) =>
-        rest[0] is (byte)';' or (byte)'&'
-        || (rest.Length > 1 && rest[1] == '(' && rest[0] != ',')
-        || (rest.Length > 1 && rest[1] == '.' && rest[0] is (byte)')' or (byte)']' or (byte)'/' or <= (byte)' ')
-        || (rest.Length > Behind && (rest[0] | CaseBit, rest[2] | CaseBit) is ('n', 'o') or ('p', '_' | CaseBit))
-        || rest is [(byte)'$' or (>= (byte)'0' and <= (byte)'9'), >= (byte)'0' and <= (byte)'9', (byte)'.', ..];
+        rest switch
+        {
+            [(byte)';' or (byte)'&', ..] or [not (byte)',', (byte)'(', ..] => true,
+            [(byte)')' or (byte)']' or (byte)'/' or <= (byte)' ', (byte)'.', ..] => true,
+            [var one, var two, (byte)'.', ..] => char.IsAsciiDigit((char)two)
+                && (one == '$' || char.IsAsciiDigit((char)one)),
+            [var one, _, var three, ..] => (one | CaseBit, three | CaseBit) is ('n', 'o') or ('p', '_' | CaseBit),
+            _ => false,
+        };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint Marks(ref byte first, int start)
@@ -79,10 +84,15 @@ internal ref struct StateMarks(ReadOnlySpan<byte> sql)
         var third = three | Vector128.Create(CaseBit);
         var into = Is(letter, 'n') & Is(third, 'o');
         var own = Is(letter, 'p') & Is(third, (char)('_' | CaseBit));
-        var dot = Is(two, '.') & (Is(one, ')') | Is(one, ']') | Is(one, '/') | IsBetween(one, '\0', ' '));
-        var parameter = Is(three, '.') & IsBetween(two, '0', '9') & (Is(one, '$') | IsBetween(one, '0', '9'));
         var call = Vector128.AndNot(Is(two, '('), Is(one, ','));
-        return (Is(one, ';') | Is(one, '&') | into | own | dot | parameter | call).ExtractMostSignificantBits();
+        var marks = Is(one, ';') | Is(one, '&') | into | own | call;
+        if ((Is(two, '.') | Is(three, '.')) != Vector128<byte>.Zero)
+        {
+            marks |= Is(two, '.') & (Is(one, ')') | Is(one, ']') | Is(one, '/') | IsBetween(one, '\0', ' '));
+            marks |= Is(three, '.') & IsBetween(two, '0', '9') & (Is(one, '$') | IsBetween(one, '0', '9'));
+        }
+
+        return marks.ExtractMostSignificantBits();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
