@@ -42,13 +42,19 @@ public sealed class SideBySideTests(PostgresFixture postgres)
         }
 
         // 3 are guaranteed to each, and the other 6 go where they are needed.
+        await using var gate = await postgres.ConnectAsync(database, Users.Admin);
         foreach (var node in (ClusterPooler[])[old, current])
         {
+            // The queries wait for this lock, however long the other node takes to give up its part.
+            await gate.ExecuteAsync("select pg_advisory_lock(1)");
             var connections = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => node.ConnectAsync(database)));
-            var queries = Array.ConvertAll(connections, connection => connection.ScalarAsync("select pg_sleep(3)"));
+            var queries = Array.ConvertAll(connections, connection =>
+                connection.ScalarAsync("select pg_advisory_xact_lock_shared(1)")
+            );
             await node.WaitForAsync("SHOW BUDGET", budget =>
                 budget.Contains("|12|3|6|9|9|12|shared", StringComparison.Ordinal)
             );
+            await gate.ExecuteAsync("select pg_advisory_unlock(1)");
             await Task.WhenAll(queries);
             foreach (var connection in connections)
                 await connection.DisposeAsync();
