@@ -118,29 +118,9 @@ internal sealed class Lease(ClientSession session)
         if (server.Startup is not null)
             Discard("client left");
         else if (isHalf || !server.IsUsable || session.Rerun is { AwaitsLife: true })
-            Abandon(server, WhyUnusable(server, isHalf, isLeaving), isLeaving);
+            AbandonedServer.Close(session, End(), isHalf, isLeaving);
         else
             Pass(server, isLeaving);
-    }
-
-    /// <summary>
-    /// Closes a server whose client has disconnected during a query. PostgreSQL notices that only when it sends the
-    /// next row. If the database entry asks for it, dcp first cancels the query, and only then frees the server's place
-    /// in the pool.
-    /// </summary>
-    private void Abandon(ServerConnection server, string reason, bool isLeaving)
-    {
-        if (
-            isLeaving
-            && server.Pool.Database.Config.CancelsAbandoned
-            && server is { Replies.IsBusy: true, Connection.IsAlive: true }
-        )
-            _ = session.Host.Log.WatchAsync(
-                CancelRequest.EndAsync(End(), session.Host.Settings.CancelWaitTimeout, reason),
-                server.LogName
-            );
-        else
-            Discard(reason);
     }
 
     /// <summary>Closes the server, which cannot be used any more.</summary>
@@ -261,11 +241,4 @@ internal sealed class Lease(ClientSession session)
     private bool IsLookDue(ServerConnection server) =>
         (session.FollowedState is not null || session.Reads is not null)
         && server.Pool.Database.Effects.IsDue(server.Pool, session.Reactor.Now);
-
-    private static string WhyUnusable(ServerConnection server, bool isHalf, bool isLeaving)
-    {
-        if (!isLeaving)
-            return isHalf ? "server got half a message" : "server not in sync";
-        return server.Connection!.IsAlive ? "client disconnect while server was not ready" : ServerConnection.Crashed;
-    }
 }
