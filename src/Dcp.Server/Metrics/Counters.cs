@@ -61,6 +61,18 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     internal long Subscriptions;
     internal long Notifications;
 
+    /// <summary>
+    /// Questions to a server about its session's state, and cleanings of a server between two clients.
+    /// </summary>
+    internal long StateQuestions;
+    internal long Cleanings;
+
+    /// <summary>Transactions before which a server was given its client's settings.</summary>
+    internal long Restores;
+
+    /// <summary>Requests that dcp has answered without a server: resets, and SET with a known value.</summary>
+    internal long OwnAnswers;
+
     /// <summary>The durations. In a sum over reactors, nothing is recorded here.</summary>
     internal Latencies Latencies { get; } = new(buckets ?? LatencyBuckets.For(TimeProvider.System));
 
@@ -99,5 +111,9 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.SessionsMoved += Volatile.Read(ref SessionsMoved);
         sum.SessionsKept += Volatile.Read(ref SessionsKept);
         sum.Reruns += Volatile.Read(ref Reruns);
+        sum.StateQuestions += Volatile.Read(ref StateQuestions);
+        sum.Cleanings += Volatile.Read(ref Cleanings);
+        sum.Restores += Volatile.Read(ref Restores);
+        sum.OwnAnswers += Volatile.Read(ref OwnAnswers);
     }
 }

@@ -141,6 +141,14 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     )]
     internal partial void CatalogueUnknown(string who, string reason);
 
+    [LoggerMessage(
+        EventId = 140,
+        Level = LogLevel.Warning,
+        Message = "{Who} the database refuses dcp's question about a session ({Reason}), so such clients keep their "
+            + "servers. With transaction_state = ignore, dcp asks nothing."
+    )]
+    internal partial void QuestionRefused(string who, string reason);
+
     [LoggerMessage(EventId = 7, Level = LogLevel.Information, Message = "listening on {Address}")]
     internal partial void Listening(string address);
 

@@ -37,6 +37,7 @@ internal sealed partial class ClientSession : IDisposable
         Lease = new Lease(this);
         Id = host.Pools.ConnectionIds.Next();
         ConnectedAt = RequestedAt = Reactor.Now;
+        ToClient = new ServerRelay(this);
         ToServer = new ClientRelay(Math.Min(host.Settings.MaxPacketSize, LongestMessage), host.Settings.DisablePqExec);
     }
 
@@ -248,7 +249,7 @@ internal sealed partial class ClientSession : IDisposable
     /// </summary>
     internal Rerun? Recording { get; set; }
 
-    internal ServerRelay ToClient { get; } = new();
+    internal ServerRelay ToClient { get; }
 
     /// <summary>The client's key for cancel requests; its value is 0 before one is issued.</summary>
     internal CancelKey CancelKey
@@ -344,7 +345,9 @@ internal sealed partial class ClientSession : IDisposable
 
     internal bool IsConsole => Identity.IsConsole;
 
-    /// <summary>Called when a cancel request arrives for a waiting console command; null while none waits.</summary>
+    /// <summary>
+    /// Called when a cancel request arrives, for a waiting console command or a <see cref="Prelude"/>.
+    /// </summary>
     internal Action? Canceled { get; set; }
 
     /// <summary>Notes what the client does from now on, for its time limit.</summary>

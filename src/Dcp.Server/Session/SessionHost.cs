@@ -4,7 +4,6 @@ using Dcp.Server.Config;
 using Dcp.Server.Listen;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Server.Statements;
 using Dcp.Wire.Authentication;
 
@@ -66,9 +65,6 @@ internal sealed class SessionHost
 
     /// <summary>Calls of statements that wait to be sent to a receiver of traces.</summary>
     internal SpanQueue Spans { get; } = new();
-
-    /// <summary>The custom settings that clients have used.</summary>
-    internal CustomNames CustomNames => Pools.CustomNames;
 
     /// <summary>Made on first use, as it is large and few clients share a name.</summary>
     internal SharedWrites SharedWrites => LazyInitializer.EnsureInitialized(ref field, () => new SharedWrites());

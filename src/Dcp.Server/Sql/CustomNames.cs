@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Dcp.Server.Sql;
 
@@ -8,7 +6,7 @@ namespace Dcp.Server.Sql;
 /// Names of custom settings (<c>app.tenant</c>) that clients have used. A database lists its own settings but not
 /// these, so it has to be asked for each. Any thread.
 /// </summary>
-internal sealed partial class CustomNames
+internal sealed class CustomNames
 {
     /// <summary>
     /// Limit of names, as each makes every question a little slower. Clients with others keep a server of their own.
@@ -46,27 +44,6 @@ internal sealed partial class CustomNames
         }
     }
 
-    /// <summary>
-    /// Adds the settings that the body of a function or a DO block sets, if their names are in its text. False if there
-    /// is no room for one.
-    /// </summary>
-    internal bool AddMentioned(ReadOnlySpan<byte> body)
-    {
-        var areAll = true;
-        foreach (Match match in Setting().Matches(Encoding.UTF8.GetString(body)))
-            areAll &= Add(match.Groups[1].Value.Replace("\"", "", StringComparison.Ordinal));
-        return areAll;
-    }
-
-    /// <summary>Adds the settings that a new function changes.</summary>
-    internal void AddOfFunction(ReadOnlySpan<byte> body) => LacksThoseOfFunctions |= !AddMentioned(body);
-
     /// <summary>Adds a setting that a function changes.</summary>
     internal void AddOfFunction(string name) => LacksThoseOfFunctions |= !Add(name);
-
-    [GeneratedRegex(
-        """(?:\bset_config\s*\(\s*'+|\bset\s+(?:session\s+)?)("?\w+"?\."?[\w.]+"?|"\w+\.[\w.]+")""",
-        RegexOptions.IgnoreCase
-    )]
-    private static partial Regex Setting();
 }

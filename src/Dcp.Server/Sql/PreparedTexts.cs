@@ -30,6 +30,35 @@ internal sealed class PreparedTexts
         return texts.Count == 0 ? Empty : new PreparedTexts(texts);
     }
 
+    /// <summary>The combined effects of the statements. Any thread.</summary>
+    internal StateEffects EffectsFor(SqlRules rules, KnownNames names, Func<TextFacts, StateEffects> effectsOf)
+    {
+        if (Count == 0)
+            return StateEffects.None;
+
+        if (_read is not { } read || !ReferenceEquals(read.Names, names) || read.Rules != rules)
+        {
+            // They may have been prepared by other rules.
+            var all = StateEffects.None;
+            foreach (var text in _texts.Values)
+                all |= effectsOf(
+                    TextFacts.Of(
+                        Encoding.UTF8.GetBytes(text),
+                        text.Contains("\\'", StringComparison.Ordinal) ? rules | SqlRules.Unsure : rules,
+                        names
+                    )
+                );
+
+            _read = read = new Reading(names, rules, all);
+        }
+
+        return read.Effects;
+    }
+
+    private Reading? _read;
+
+    private sealed record Reading(KnownNames Names, SqlRules Rules, StateEffects Effects);
+
     internal bool Matches(PreparedTexts other) =>
         ReferenceEquals(this, other) || (Count == other.Count && AreAllIn(other));
 

@@ -1,9 +1,6 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>
-/// State that a statement may leave in its session beyond its transaction, judged by its text. PostgreSQL's catalog
-/// shows whether it did.
-/// </summary>
+/// <summary>State that a statement may leave in its session beyond its transaction.</summary>
 [Flags]
 internal enum StateEffects
 {
@@ -48,27 +45,19 @@ internal enum StateEffects
     /// <summary>DISCARD ALL.</summary>
     Discards = 1 << 12,
 
-    /// <summary>An unknown effect: DO, CALL, or a text that is not searched.</summary>
+    /// <summary>Any effect, because dcp cannot see what runs.</summary>
     Unknown = 1 << 13,
 
-    /// <summary>
-    /// The use of a function, view or table of the database that may change the session (<see cref="SideEffects"/>).
-    /// </summary>
-    Calls = 1 << 14,
+    /// <summary>Settings that dcp cannot name, but that the database lists.</summary>
+    AnySetting = 1 << 14,
 
-    /// <summary>
-    /// State that no query can find, such as the seed of random(); or any state, because the schema has changed and was
-    /// not read again yet.
-    /// </summary>
+    /// <summary>State that no query can find, such as the seed of random().</summary>
     Unsure = 1 << 15,
 
     /// <summary>State that only ends with the connection.</summary>
     Lasts = 1 << 16,
 
-    /// <summary>A number from a sequence (nextval, setval), which the session remembers.</summary>
-    Draws = 1 << 17,
-
-    /// <summary>A query for such a number (currval, lastval), which must not return another client's.</summary>
+    /// <summary>A query for a sequence's number (currval, lastval), which must not return another client's.</summary>
     Recalls = 1 << 18,
 
     /// <summary>A query of pg_prepared_statements, which must show the client's own statements.</summary>
@@ -78,10 +67,13 @@ internal enum StateEffects
     Keeps = 1 << 20,
 
     /// <summary>
-    /// No state after the transaction, but a change of the tables that names in a text refer to until then.
+    /// A change of the tables that names in later texts refer to, if only until the transaction ends.
     /// </summary>
     Rescopes = 1 << 21,
 
     /// <summary>All state that a session can be left with.</summary>
     Leaves = Settings | HiddenName | Listens | Prepares | Temporary | Locks | Cursors,
+
+    /// <summary>The effects that are no reason to look at a session afterwards.</summary>
+    Passing = Rescopes | Recalls | Lists,
 }

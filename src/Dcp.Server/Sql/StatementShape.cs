@@ -65,7 +65,7 @@ internal ref struct StatementShape
     {
         SqlReader reader = new(sql);
         var end = 0;
-        var isOpen = false;
+        var (isOpen, isFirst, sets, isValue) = (false, true, false, false);
         while (reader.Read())
         {
             // The rest of a number, which the reader takes apart.
@@ -79,13 +79,50 @@ internal ref struct StatementShape
             var isTaken = reader.Kind switch
             {
                 SqlTokenKind.Semicolon => true,
+                SqlTokenKind.Word or SqlTokenKind.QuotedWord when isValue => Value(),
                 SqlTokenKind.Word => Space() && Lower(reader.Token),
-                SqlTokenKind.QuotedWord => Space() && Add("\""u8) && Add(reader.Token) && Add("\""u8),
-                SqlTokenKind.Symbol => Other(sql, reader.Start, isApart, ref end),
-                // Where a backslash escapes (standard_conforming_strings = off), the text has not ended here.
-                _ => Value() && reader.Token is not [.., (byte)'\\'],
+                SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord => Space()
+                    && Add("\""u8)
+                    && Add(reader.Token)
+                    && Add("\""u8),
+                SqlTokenKind.Symbol or SqlTokenKind.Number or SqlTokenKind.Parameter => Other(
+                    sql,
+                    reader.Start,
+                    isApart,
+                    ref end
+                ),
+                _ => Value() && EndsByAnyRules(sql[reader.Start..end]),
             };
             if (!isTaken)
+                return false;
+
+            // The value of a SET may be written like a name.
+            sets = !isOpen && (sets || (isFirst && reader.Is("set"u8)));
+            isValue = sets && (isValue || reader.IsSymbol('=') || reader.Is("to"u8));
+            isFirst = isOpen;
+        }
+
+        return true;
+    }
+
+    /// <summary>The string ends at the same place in every session, whatever its encoding and its escapes.</summary>
+    private static bool EndsByAnyRules(ReadOnlySpan<byte> text)
+    {
+        if (!text.Contains((byte)'\\'))
+            return true;
+
+        const SqlRules japanese = SqlRules.TwoBytes | SqlRules.ShiftJis;
+        foreach (var encoding in (ReadOnlySpan<SqlRules>)[SqlRules.Standard, SqlRules.TwoBytes, japanese])
+        {
+            SqlReader one = new(text, encoding);
+            SqlReader other = new(text, encoding | SqlRules.Backslashes);
+            if (
+                !one.Read()
+                || !other.Read()
+                || one.IsBroken
+                || other.IsBroken
+                || Math.Min(one.Next, other.Next) < text.Length
+            )
                 return false;
         }
 

@@ -3,8 +3,15 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Statements;
 
 /// <summary>A client's name for a statement.</summary>
-internal sealed class ClientStatement(ClientStatements owner, byte[] name, Statement statement)
+internal sealed class ClientStatement(
+    ClientStatements owner,
+    byte[] name,
+    Statement statement,
+    SqlRules prepared = default
+)
 {
+    private KeptFacts _facts = new(prepared);
+
     internal ClientStatements Owner { get; } = owner;
 
     /// <summary>The name as the client has sent it.</summary>
@@ -15,15 +22,8 @@ internal sealed class ClientStatement(ClientStatements owner, byte[] name, State
     /// </summary>
     internal Statement Statement { get; set; } = statement;
 
-    /// <summary>As <see cref="StateScan.IsPlain"/>.</summary>
-    internal bool IsPlain => _isPlain ??= StateScan.IsPlain(Statement.Body);
-
-    private bool? _isPlain;
-
-    /// <summary>The statement names an advisory lock function.</summary>
-    internal bool Locks => _locks ??= StateScan.NamesAdvisoryLock(Statement.Body);
-
-    private bool? _locks;
+    /// <inheritdoc cref="KeptFacts.Of"/>
+    internal TextFacts FactsFor(SqlRules rules, KnownNames names) => _facts.Of(Statement.Body, rules, names);
 
     /// <summary>The <see cref="ResultShape"/> that the client knows.</summary>
     internal long Shape { get; set; }

@@ -49,37 +49,9 @@ internal sealed class Statement
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>
-    /// The session state that the statement may leave. Adds the names of its custom settings to
-    /// <paramref name="names"/>.
-    /// </summary>
-    internal StateEffects EffectsFor(CustomNames names) => _effects ??= StateScan.Of(Body, backslashes: false, names);
-
-    private StateEffects? _effects;
-
     /// <summary>The text without its values.</summary>
     internal KnownShape Shape => field ??= KnownShape.Of(Body);
 
-    /// <summary>The statement may take a value from a sequence.</summary>
-    internal bool MayDraw => _mayDraw ??= !StateScan.IsPlain(Body) || StateScan.MayDraw(Body);
-
-    private bool? _mayDraw;
-
-    /// <summary>The possible effects of the functions, views and tables that the statement names.</summary>
-    internal StateEffects NamedFor(SideEffects names)
-    {
-        if (names.IsEmpty)
-            return StateEffects.None;
-        if (_named is not { } known || !ReferenceEquals(known.By, names))
-            _named = known = new Named(names, names.EffectsOf(Body, StateScan.IsPlain(Body, names)));
-        return known.Effects;
-    }
-
-    private sealed record Named(SideEffects By, StateEffects Effects);
-
-    private Named? _named;
-
     /// <summary>The names of prepared statements in the text. Their meaning depends on the client.</summary>
-    internal Mention[] Mentions =>
-        field ??= (StateScan.Of(Body, backslashes: false, names: null) & Mention.In) == 0 ? [] : Mention.AllIn(Body);
+    internal Mention[] Mentions => field ??= TextFacts.Of(Body, SqlRules.Standard, KnownNames.Bare).Mentions;
 }

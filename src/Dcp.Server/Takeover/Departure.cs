@@ -230,6 +230,13 @@ internal sealed class Departure : IDeparture, IDisposable
 
     private async Task PassAsync(ServerConnection server)
     {
+        // The other process would take the server for clean.
+        if (server is { Dirt: not Dirt.None, IsUsable: true } && await Cleaning.RunAsync(server) is { } error)
+        {
+            server.Pool.Discard(server, $"session could not be cleaned: {error.Message}");
+            return;
+        }
+
         if (!server.IsReadyToLeave)
         {
             server.Pool.Return(server);

@@ -59,6 +59,9 @@ public sealed record DatabaseConfig
     /// <summary>Servers read from the nearest replicas, whose data is a few seconds old, and cannot write.</summary>
     public bool FollowerReads { get; init; }
 
+    /// <summary>Functions that leave nothing in a session, whatever the catalogue says about them.</summary>
+    public NameList HarmlessFunctions { get; init; } = NameList.Empty;
+
     /// <summary>Other entries for certain applications that ask for this one.</summary>
     public ApplicationEntries ByApplication { get; init; } = ApplicationEntries.None;
 

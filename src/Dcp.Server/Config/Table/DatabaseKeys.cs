@@ -78,6 +78,13 @@ internal static class DatabaseKeys
                 + "pool's size also limits the load there (0)."
         ),
         Key(
+            "harmless_functions",
+            Kinds.Names,
+            (d, v) => d with { HarmlessFunctions = v },
+            "Functions and procedures that leave nothing in a session, although dcp cannot prove it. Calls of them "
+                + "cost no question and no cleaning. If one does leave something, the next client gets it."
+        ),
+        Key(
             "follower_reads",
             Kinds.Boolean,
             (d, v) => d with { FollowerReads = v },

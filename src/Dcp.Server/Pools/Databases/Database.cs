@@ -19,7 +19,11 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
         get;
         set
         {
+            if (KnownEffects.DeclarationsOf(field) != KnownEffects.DeclarationsOf(value))
+                Effects.LookSoon();
+
             field = value;
+            Accepted.Clear();
             SignsIdentity = value.Identity.Setting is not null;
         }
     } = config;
@@ -40,6 +44,9 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
 
     /// <summary>The log has said that the servers are CockroachDB.</summary>
     internal bool IsCockroachLogged { get; set; }
+
+    /// <summary>The log has said that the database refuses dcp's question about a session.</summary>
+    internal bool RefusesQuestions { get; set; }
 
     /// <summary>The pools of this database, one for each user.</summary>
     internal PoolList Pools { get; } = new();
@@ -69,6 +76,11 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
 
     /// <summary>The functions, views and tables that may change session state.</summary>
     internal KnownEffects Effects { get; init; } = new();
+
+    internal AcceptedSettings Accepted { get; } = new();
+
+    /// <summary>The statements that cause questions about session state, and cleanings.</summary>
+    internal StateCosts StateCosts { get; init; } = new();
 
     /// <summary>The limit of max_db_connections.</summary>
     internal Budget Budget { get; } = budget;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Dcp.Net;
 using Dcp.Server.Metrics;
-using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire.Authentication;
 
@@ -29,9 +28,6 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     internal Catalog Catalog => catalog;
 
     internal LoginNotices Notices { get; } = new();
-
-    /// <summary>The custom settings that clients, functions and connect_query have used.</summary>
-    internal CustomNames CustomNames { get; } = new();
 
     internal ConnectionIds ConnectionIds { get; } = new();
 

@@ -14,28 +14,24 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
     private readonly ConcurrentDictionary<Member, Database> _standbys = new();
     private readonly ConcurrentDictionary<Pool, PoolReads> _pools = new();
 
-    /// <summary>Functions and views that standbys must not run.</summary>
-    internal KnownWriters Writers { get; } = new();
+    /// <summary>Statements that standbys have refused.</summary>
+    internal RefusedReads Refused { get; } = new();
 
     /// <summary>
     /// The age of what follower reads see. Null if it is unknown, or if the database has standbys.
     /// </summary>
     internal TimeSpan? FollowerAge { get; private set; }
 
-    /// <summary>The catalog has been read with the present settings, as far as they need it.</summary>
-    internal bool HasLearned => main.Config.Reads.Mode != ReadsMode.Statement || Writers.IsMadeBy(main.Config.Reads);
-
     /// <summary>
-    /// Asks the database what has to be known about its reads, on a server that is in sync and belongs to the caller.
+    /// Asks CockroachDB for the age of its follower reads, on a server that is in sync and the caller's.
     /// </summary>
     internal async Task LearnAsync(ServerConnection server)
     {
-        var age = server.IsCockroach ? await FollowerReads.AskAgeAsync(server) : null;
+        var age = await FollowerReads.AskAgeAsync(server);
+
         // A server that is lost has not said that there are no follower reads.
         if (server.IsUsable)
             FollowerAge = age;
-        if (server.IsUsable && main.Config.Reads.Mode == ReadsMode.Statement)
-            await Writers.ReadAsync(server, main.Config.Reads);
     }
 
     /// <summary>The statistics of all pools whose clients use standbys, in no order.</summary>
@@ -114,6 +110,7 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
             At = at,
             Targets = main.Targets,
             Effects = main.Effects,
+            StateCosts = main.StateCosts,
             InUse = main.InUse,
             Connects = main.Connects,
             Host = main.Host,

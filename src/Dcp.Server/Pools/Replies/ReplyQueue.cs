@@ -183,6 +183,17 @@ internal sealed partial class ReplyQueue
         Status = status;
     }
 
+    /// <summary>Handles the complete answer to a batch, which has succeeded and has changed no statement.</summary>
+    internal void BatchDone(TransactionStatus status)
+    {
+        while (_first < _end)
+            Place(_first++) = default;
+
+        WasHidden = _isAnswered = Unsynced = false;
+        _syncsInCopy = 0;
+        Status = status;
+    }
+
     internal void Reset()
     {
         Array.Clear(_ring);

@@ -16,6 +16,13 @@ internal static class CommandTag
     internal static bool CountsRows(ReadOnlySpan<byte> body) =>
         body.Length > 2 && body[^2] is >= (byte)'0' and <= (byte)'9' && body[1] != (byte)'M';
 
+    /// <summary>The tag says nothing about the state of the session, or of its statements.</summary>
+    internal static bool SaysNothing(ReadOnlySpan<byte> body) =>
+        CountsRows(body)
+        || body.SequenceEqual("BEGIN\0"u8)
+        || body.SequenceEqual("CALL\0"u8)
+        || body.SequenceEqual("DO\0"u8);
+
     internal static bool TakesAllStatements(ReadOnlySpan<byte> body) =>
         body.SequenceEqual("DISCARD ALL\0"u8) || body.SequenceEqual("DEALLOCATE ALL\0"u8);
 
@@ -30,13 +37,6 @@ internal static class CommandTag
     /// <summary>The schema has changed: tables, functions, triggers and the like.</summary>
     internal static bool ChangesSchema(ReadOnlySpan<byte> body) =>
         ChangesResults(body) || body.StartsWith("CREATE "u8) || body.StartsWith("IMPORT "u8);
-
-    /// <summary>There is a new function, or a new way to call one.</summary>
-    internal static bool MakesFunction(ReadOnlySpan<byte> body) =>
-        body.StartsWith("CREATE FUNCTION"u8)
-        || body.StartsWith("CREATE PROCEDURE"u8)
-        || body.StartsWith("CREATE TRIGGER"u8)
-        || body.StartsWith("CREATE EXTENSION"u8);
 
     /// <summary>Changes were undone, back to a savepoint or to the beginning of the transaction.</summary>
     internal static bool RollsBack(ReadOnlySpan<byte> body) => body.SequenceEqual("ROLLBACK\0"u8);

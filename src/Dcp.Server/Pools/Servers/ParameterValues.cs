@@ -74,9 +74,15 @@ internal sealed class ParameterValues
     /// </summary>
     private readonly long _number = Interlocked.Increment(ref s_made);
 
+    private SqlRules? _rules;
+    private int _hash;
+
     private ParameterValues(KeyValuePair<string, string>[] items) => _items = items;
 
     internal int Count => _items.Length;
+
+    /// <summary>The rules by which a session with these parameters reads texts.</summary>
+    internal SqlRules Rules => _rules ??= FindRules();
 
     internal string? this[string name]
     {
@@ -125,21 +131,75 @@ internal sealed class ParameterValues
             ? this
             : new ParameterValues(Array.FindAll(_items, item => which(item.Key)));
 
+    /// <summary>A number that is equal for sets that match, and never 0.</summary>
+    internal int Hash => _hash != 0 ? _hash : _hash = FindHash();
+
     /// <summary>Both sets have the same parameters with the same values, in any order.</summary>
     internal bool Matches(ParameterValues other)
     {
         if (ReferenceEquals(this, other))
             return true;
+
         if (_items.Length != other._items.Length)
             return false;
-        foreach (var (name, value) in _items)
+
+        // Clients' own settings are at the end.
+        for (var i = _items.Length - 1; i >= 0; i--)
         {
-            if (other[name] is not { } theirs || !ValuesEqual(name, value, theirs))
+            if (!other.Has(_items[i], i))
                 return false;
         }
 
         return true;
     }
+
+    /// <summary>
+    /// Lists the parameters that differ from <paramref name="present"/>. Those that it has alone get null.
+    /// </summary>
+    internal void ListChanges(ParameterValues present, List<KeyValuePair<string, string?>> changes)
+    {
+        for (var i = 0; i < present._items.Length; i++)
+        {
+            if (!Has(present._items[i], i) && this[present._items[i].Key] is null)
+                changes.Add(new(present._items[i].Key, null));
+        }
+
+        for (var i = 0; i < _items.Length; i++)
+        {
+            if (!present.Has(_items[i], i))
+                changes.Add(new(_items[i].Key, _items[i].Value));
+        }
+    }
+
+    /// <param name="place">The likely place: sets are made from each other, and share their order and their
+    /// texts.</param>
+    private bool Has(KeyValuePair<string, string> item, int place)
+    {
+        var value =
+            place < _items.Length && ReferenceEquals(_items[place].Key, item.Key)
+                ? _items[place].Value
+                : this[item.Key];
+        return value is not null && ValuesEqual(item.Key, item.Value, value);
+    }
+
+    private int FindHash()
+    {
+        var hash = 0;
+        foreach (var (_, value) in _items)
+            hash += StringComparer.OrdinalIgnoreCase.GetHashCode(value);
+
+        return hash | 1;
+    }
+
+    private SqlRules FindRules() =>
+        (this[SettingNames.Strings] is "off" ? SqlRules.Backslashes : SqlRules.Standard)
+        | this[SettingNames.Encoding]?.ToUpperInvariant() switch
+        {
+            null or "UTF8" or "UTF-8" or "UNICODE" => SqlRules.Standard,
+            "SJIS" or "SHIFT_JIS_2004" => SqlRules.OtherEncoding | SqlRules.TwoBytes | SqlRules.ShiftJis,
+            "BIG5" or "GBK" or "GB18030" or "UHC" or "JOHAB" => SqlRules.OtherEncoding | SqlRules.TwoBytes,
+            _ => SqlRules.OtherEncoding,
+        };
 
     /// <summary>
     /// The object to keep for two sets that match. If they are spelled the same, it is the older one, so that all equal

@@ -14,6 +14,9 @@ internal sealed class ServerAnswer
     /// <summary>The rows, also those before an error.</summary>
     internal List<string?[]> Rows { get; } = [];
 
+    /// <summary>The size of the rows.</summary>
+    internal int Bytes { get; private set; }
+
     /// <summary>The first value; null after an error or without rows.</summary>
     internal string? Value => Error is null && Rows is [[var value, ..], ..] ? value : null;
 
@@ -25,6 +28,7 @@ internal sealed class ServerAnswer
             if (!DataRowMessage.TryParse(body, out var row))
                 return false;
             Rows.Add(row.ToTexts());
+            Bytes = (int)Math.Min(int.MaxValue, (long)Bytes + body.Length);
             return true;
         }
 

@@ -33,7 +33,7 @@ internal sealed partial class ServerConnection
 
         Superuser = WelcomeValue(ParameterValues.Superuser);
         InRecovery = WelcomeValue(TargetRole.Recovery) is { } recovery ? recovery == "on" : null;
-        Parameters = parameters;
+        Parameters = Defaults = parameters;
     }
 
     /// <summary>
@@ -66,6 +66,7 @@ internal sealed partial class ServerConnection
             Parameters = Parameters.With(name, value);
         if (Parameters.Matches(Pool.Initial))
             Parameters = Pool.Initial;
+        Dirt = Dirt.None;
         Prepared = PreparedTexts.Empty;
         Channels = ChannelSet.Empty;
     }

@@ -73,6 +73,21 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The channels that the server listens to.</summary>
     internal ChannelSet Channels { get; set; } = ChannelSet.Empty;
 
+    /// <summary>State that no query shows, and that has to be removed before the next client's request.</summary>
+    internal Dirt Dirt { get; set; }
+
+    /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
+    internal int Unqueued { get; set; }
+
+    /// <summary>
+    /// Those statements may have changed parameters that the server reports. It does so with the next ReadyForQuery,
+    /// together with the changes by the client's own request.
+    /// </summary>
+    internal bool OwesReports { get; set; }
+
+    /// <summary>The reported parameters to which RESET ALL returns.</summary>
+    internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
+
     /// <summary>
     /// Called with the body of each notification that arrives while no relay reads from the server; null if no client
     /// listens.
@@ -104,7 +119,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal long LinkedTo { get; set; }
 
     internal override bool IsUsable =>
-        Connection is { IsAlive: true } connection && connection.Input.IsEmpty && Replies.IsInSync;
+        Connection is { IsAlive: true } connection && connection.Input.IsEmpty && Replies.IsInSync && Unqueued == 0;
 
     /// <summary>dcp can send a question of its own, whatever the transaction.</summary>
     internal bool IsQuiet =>
@@ -115,6 +130,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>Another process could take over the server now: no data is in transit in either direction.</summary>
     internal bool IsReadyToLeave =>
         IsUsable
+        && Dirt == Dirt.None
         && Startup is null
         && Channels.IsEmpty
         && CloseNeeded is null

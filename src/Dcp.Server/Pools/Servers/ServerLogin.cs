@@ -238,8 +238,9 @@ internal static partial class ServerLogin
         CommonLimit time = new(server.Reactor.Clock, limit);
         if (await ServerQuery.RunAsync(server, query, limit) is { } error)
             server.Pool.Set.Log.ConnectQueryFailed(server.LogName, error.Message);
-        var names = server.Pool.Set.CustomNames;
-        StateScan.Of(Encoding.UTF8.GetBytes(query), backslashes: false, names);
+        // Reading the text adds the custom settings that it names.
+        var names = server.Pool.Database.Effects.Custom;
+        TextFacts.Of(Encoding.UTF8.GetBytes(query), SqlRules.Standard, KnownNames.Trusting(names, routesReads: false));
         var question = StateQuestion.Of(StateEffects.Settings, names.All, server.IsCockroach);
         var answer = server.IsUsable ? await ServerQuery.AskAsync(server, question, time.Left) : new ServerAnswer();
         if (!server.IsUsable || answer.Error?.IsFatal == true)

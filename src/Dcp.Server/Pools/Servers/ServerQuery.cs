@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Net;
+using Dcp.Server.Statements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -53,6 +54,48 @@ internal static class ServerQuery
         return AwaitRowsAsync(server, limit);
     }
 
+    /// <summary>Runs a statement without parameters that stays prepared on the server, and returns its rows.</summary>
+    /// <param name="isSent">The caller has sent it already, with <see cref="Write"/>.</param>
+    internal static Task<ServerAnswer> AskAsync(ServerConnection server, Statement statement, bool isSent)
+    {
+        if (!isSent && !server.Statements.Use(statement))
+        {
+            server.CloseOldestStatements(server.Pool.Settings.MaxPreparedStatements);
+            server.Statements.Add(statement);
+            FrontendMessages.WriteParse(server.Connection!, statement.ServerName, statement.Body);
+            server.Replies.Sent(
+                new PendingRequest
+                {
+                    Request = Request.Parse,
+                    IsHidden = true,
+                    Statement = statement,
+                }
+            );
+        }
+
+        if (!isSent)
+            Write(server, statement);
+
+        Expect(server);
+        return AwaitRowsAsync(server, null);
+    }
+
+    /// <summary>Sends a statement that the server has prepared. The queue of replies does not know of it yet.</summary>
+    internal static void Write(ServerConnection server, Statement statement)
+    {
+        FrontendMessages.WriteBind(server.Connection!, ""u8, statement.ServerName, [0, 0, 0, 0, 0, 0]);
+        FrontendMessages.WriteExecute(server.Connection!, ""u8);
+        FrontendMessages.WriteSync(server.Connection!);
+    }
+
+    /// <summary>Adds the messages of <see cref="Write"/> to the queue of replies.</summary>
+    internal static void Expect(ServerConnection server)
+    {
+        server.Replies.Sent(Request.Bind);
+        server.Replies.Sent(Request.Execute);
+        server.Replies.Sent(Request.Sync);
+    }
+
     /// <summary>Ends a batch of messages that the caller has written, and waits for their replies.</summary>
     internal static Task<ErrorFields?> SyncAsync(ServerConnection server)
     {
@@ -64,6 +107,21 @@ internal static class ServerQuery
     /// <summary>Reads and drops the rest of an answer that was meant for another reader.</summary>
     internal static Task<ErrorFields?> DropAnswerAsync(ServerConnection server, TimeSpan limit) =>
         AwaitAsync(server, null, limit);
+
+    /// <summary>Drops a reply to one of <see cref="ServerConnection.Unqueued"/>. False if that has failed.</summary>
+    internal static bool SkipUnqueued(ServerConnection server, BackendCode code)
+    {
+        if (code == BackendCode.CommandComplete)
+            server.Unqueued--;
+
+        return code
+            is BackendCode.ParseComplete
+                or BackendCode.BindComplete
+                or BackendCode.DataRow
+                or BackendCode.CommandComplete
+                or BackendCode.NoticeResponse
+                or BackendCode.NotificationResponse;
+    }
 
     private static void Send(ServerConnection server, string sql)
     {
@@ -157,6 +215,9 @@ internal static class ServerQuery
         ref ErrorFields? error
     )
     {
+        if (server.Unqueued > 0 && code != BackendCode.ParameterStatus)
+            return SkipUnqueued(server, code);
+
         switch (code)
         {
             case BackendCode.ReadyForQuery:

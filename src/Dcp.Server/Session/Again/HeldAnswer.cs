@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Wire;
 
@@ -61,7 +62,10 @@ internal struct HeldAnswer
         )
         {
             var code = (BackendCode)scanner.Type;
-            canHold = answer.Hold(code, input.Slice(at + MessageScanner.HeaderSize, scanner.BodyLength), isQuery, hash);
+            // The server reports what a prelude has changed, whether or not the request has failed.
+            canHold =
+                (code == BackendCode.ParameterStatus && server.OwesReports)
+                || answer.Hold(code, input.Slice(at + MessageScanner.HeaderSize, scanner.BodyLength), isQuery, hash);
             isOver = code == BackendCode.ReadyForQuery;
             at += length;
         }
@@ -84,6 +88,13 @@ internal struct HeldAnswer
             while (server.Replies.TryTakeMade(out _)) { }
 
             var code = (BackendCode)input[at];
+            if (
+                code == BackendCode.ParameterStatus
+                && RetryRequest.TryNext(input[at..], out _, out var body, out _)
+                && ParameterStatusMessage.TryParse(body, out var status)
+            )
+                server.Follow(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+
             var isFine =
                 code == BackendCode.ReadyForQuery
                     ? server.Replies.Ready((TransactionStatus)input[at + MessageScanner.HeaderSize])

@@ -144,6 +144,10 @@ internal sealed class Rerun(ClientSession session)
     /// <summary>Counts bytes of the client's input that went to the server.</summary>
     internal void Took(int count) => _taken += count;
 
+    /// <summary>Looks for the sign of life, if the server was asked for one.</summary>
+    internal Verdict LookForLife(ServerConnection server) =>
+        AwaitsLife ? LookForEnd(server, RerunReasons.Ended) : Verdict.Pass;
+
     /// <summary>Looks at the part of the answer that has arrived, without consuming it.</summary>
     internal Verdict Look(ServerConnection server)
     {
@@ -194,6 +198,7 @@ internal sealed class Rerun(ClientSession session)
                 return LeaveStandby(server);
         }
 
+        session.FollowedState?.Heard(RelayEvents.Failed);
         var isDropped = HeldAnswer.Drop(server);
         if ((_reason & Conflicts) != 0)
             return isDropped && await RetryAsync(server) is { } step ? step : await GiveUpAsync(server);

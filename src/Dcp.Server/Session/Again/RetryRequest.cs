@@ -134,6 +134,10 @@ internal static class RetryRequest
         return false;
     }
 
+    /// <summary>The text cannot end a transaction itself, as a procedure can, and cannot begin a block.</summary>
+    private static bool IsData(ClientSession session, ReadOnlySpan<byte> sql) =>
+        session.Gears.Read(sql).Has(TextTraits.Data);
+
     /// <summary>
     /// The input is a Query with one statement, or Parse, Bind, Describe, Execute and Sync for one statement, which can
     /// run again after it has failed as a whole.
@@ -148,7 +152,7 @@ internal static class RetryRequest
             switch (type)
             {
                 case FrontendCode.Query:
-                    return before == default && input.IsEmpty && RetriableSql.Is(body);
+                    return before == default && input.IsEmpty && IsData(session, body);
                 case FrontendCode.Parse when before == default && StatementHead.TryRead(type, body, out var head):
                     isParsed = true;
                     name = head.Name;
@@ -170,8 +174,7 @@ internal static class RetryRequest
                 case FrontendCode.Execute when isBound && before != FrontendCode.Execute:
                     break;
                 case FrontendCode.Sync when before == FrontendCode.Execute && input.IsEmpty:
-                    // The parameter types follow the text.
-                    return sql.IndexOf((byte)0) is >= 0 and var end && RetriableSql.Is(sql[..end]);
+                    return IsData(session, sql);
                 default:
                     return false;
             }

@@ -36,7 +36,7 @@ internal sealed class NamedClients : IAsyncDisposable
         ServerConnection server,
         FrontendCode type,
         ReadOnlySpan<byte> body,
-        bool isPlain,
+        bool signals,
         ref HashSet<byte[]>? prepared
     )
     {
@@ -46,7 +46,7 @@ internal sealed class NamedClients : IAsyncDisposable
                 && prepared.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(bound.Name);
         if (type is not (FrontendCode.Query or FrontendCode.Parse))
             return false;
-        var names = !isPlain && (Signals(body, "_backend"u8) || Signals(body, "_BACKEND"u8)) && !server.IsCockroach;
+        var names = signals && !server.IsCockroach;
         if (type == FrontendCode.Parse && (names || prepared is not null))
             Remember(body, names, ref prepared);
         return names;
@@ -104,19 +104,6 @@ internal sealed class NamedClients : IAsyncDisposable
         await ServerQuery.SyncAsync(own);
         own.Statements.ForgetUnnamed();
         _session.Statements?.Mine.ForgetUnnamed();
-    }
-
-    /// <summary>The text contains the name of such a function, and not only pg_backend_pid or similar.</summary>
-    private static bool Signals(ReadOnlySpan<byte> text, ReadOnlySpan<byte> name)
-    {
-        while (text.IndexOf(name) is >= 0 and var at)
-        {
-            text = text[(at + name.Length)..];
-            if (text is not [(byte)'_', ..])
-                return true;
-        }
-
-        return false;
     }
 
     private static void Remember(ReadOnlySpan<byte> parse, bool names, ref HashSet<byte[]>? prepared)

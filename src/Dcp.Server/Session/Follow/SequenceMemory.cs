@@ -9,8 +9,33 @@ namespace Dcp.Server.Session;
 /// cleaned after each. Instead, a statement that asks for them (currval, lastval) finds the client's own value, or
 /// none.
 /// </summary>
-internal static class SequenceMemory
+internal struct SequenceMemory
 {
+    /// <summary>The id of the server on which the client may last have taken a number; 0 if there is none.</summary>
+    private long _drawnOn;
+
+    /// <summary>The client has discarded its numbers since, without a server.</summary>
+    private bool _isDiscarded;
+
+    /// <summary>Notes that the client may have taken a number on this server.</summary>
+    internal void Drew(ServerConnection server) => (_drawnOn, _isDiscarded) = (server.Id, false);
+
+    internal void Discard() => _isDiscarded = _drawnOn != 0;
+
+    /// <summary>Checks a server that only this client has used: its numbers may be discarded, or outdated.</summary>
+    internal void Link(ServerConnection server)
+    {
+        if (_drawnOn != server.Id && _drawnOn != 0)
+        {
+            server.SequencesOf = ServerConnection.SeveralClients;
+        }
+        else if (_isDiscarded)
+        {
+            server.Dirt |= Dirt.Sequences;
+            _isDiscarded = false;
+        }
+    }
+
     /// <summary>The server has to forget the values of other clients before it runs this statement.</summary>
     internal static bool Wants(ClientSession session, ServerConnection server, StateEffects effects) =>
         server.SequencesOf != session.Id

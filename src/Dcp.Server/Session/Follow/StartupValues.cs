@@ -23,7 +23,7 @@ internal sealed class StartupValues
     private bool _isHidden;
 
     /// <summary>The effect of the present request if it changes a single setting, and what else it may do.</summary>
-    private SoleSetting? _sole;
+    private SessionStep? _sole;
     private bool _mayReset;
     private bool _resetsRole;
 
@@ -73,64 +73,76 @@ internal sealed class StartupValues
     /// earlier one has.
     /// </summary>
     /// <param name="body">Empty if it has not arrived whole.</param>
-    /// <param name="isPlain">The request certainly resets nothing.</param>
-    internal bool Wants(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> body, bool isPlain)
+    internal bool Wants(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> body, in TextFacts facts)
     {
         if (AreLost && (server.Replies.IsBusy || CanGive(server)))
             return true;
-        if (isPlain || !_asks)
-            return false;
-        return type switch
-        {
-            FrontendCode.Query => ResetText.MayReset(body),
-            FrontendCode.Parse => ResetText.MayReset(body[(body.IndexOf((byte)0) + 1)..]),
-            FrontendCode.Bind => _prepared is not null && IsPrepared(body, out _),
-            _ => false,
-        };
+
+        return _asks
+            && (facts.MayReset || (type == FrontendCode.Bind && _prepared is not null && IsPrepared(body, out _)));
     }
 
-    /// <summary>Notes a Parse or Bind for the server, whose statement may be a RESET.</summary>
-    /// <param name="isPlain">The statement is certainly no RESET.</param>
-    internal void Prepares(FrontendCode type, ReadOnlySpan<byte> body, bool isPlain)
+    /// <summary>Notes a Parse for the server, whose statement may be a RESET.</summary>
+    internal void Parses(ReadOnlySpan<byte> body, in TextFacts facts)
     {
-        if (type == FrontendCode.Bind)
-        {
-            if (_prepared is null || !IsPrepared(body, out var ofRole))
-                return;
-            _mayReset = true;
-            _resetsRole |= ofRole;
+        if ((!facts.MayReset && _prepared is null) || !StatementHead.TryRead(FrontendCode.Parse, body, out var head))
             return;
-        }
 
-        if ((isPlain && _prepared is null) || !StatementHead.TryRead(FrontendCode.Parse, body, out var head))
-            return;
-        var sql = body[head.NameEnd..];
-        var resets = !isPlain && ResetText.MayReset(sql);
-        if (!resets && _prepared is null)
-            return;
         var key = Encoding.UTF8.GetString(head.Name);
-        if (!resets)
+        if (!facts.MayReset)
             _prepared!.Remove(key);
         else if (_prepared is not { Count: >= MostPrepared })
-            (_prepared ??= [])[key] = _values.HasRole && ResetText.ResetsRole(sql);
+            (_prepared ??= [])[key] = ResetsRole(facts);
+    }
+
+    /// <summary>Notes a Bind for the server.</summary>
+    internal void Binds(ReadOnlySpan<byte> body)
+    {
+        if (_prepared is null || !IsPrepared(body, out var ofRole))
+            return;
+
+        _mayReset = true;
+        _resetsRole |= ofRole;
     }
 
     /// <summary>
     /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
     /// null if the query can be sent as it is.
     /// </summary>
-    internal RestoringText? Reworded(ReadOnlySpan<byte> sql) =>
-        ResetText.MayReset(sql) && SoleSetting.Of(sql) is null ? RestoringText.Of(sql, _values) : null;
+    internal RestoringText? Reworded(ReadOnlySpan<byte> sql, in TextFacts facts) =>
+        facts.MayReset && !facts.Has(TextTraits.Answerable) ? RestoringText.Of(sql, _values) : null;
 
     /// <summary>Notes a query that may reset parameters.</summary>
     /// <param name="isAlone">The server runs nothing else until it has answered.</param>
-    internal void Runs(ReadOnlySpan<byte> sql, bool isAlone)
+    internal void Runs(in TextFacts facts, bool isAlone)
     {
-        if (!ResetText.MayReset(sql))
+        if (!facts.MayReset)
             return;
+
         _mayReset = true;
-        _resetsRole |= _values.HasRole && ResetText.ResetsRole(sql);
-        _sole = isAlone ? SoleSetting.Of(sql) : null;
+        _resetsRole |= ResetsRole(facts);
+        var isSole =
+            isAlone
+            && facts.Has(TextTraits.Answerable)
+            && facts.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var name }]
+            && (name is null || !(ParameterValues.IsRole(name) || SettingNames.Is(name, SettingNames.Encoding)));
+        _sole = isSole ? facts.Steps[0] : null;
+    }
+
+    /// <summary>
+    /// The text ends with the session's default role (RESET ROLE). The database reports the same for SET ROLE NONE: in
+    /// both cases, that there is no role. A change of the session's user also resets the role.
+    /// </summary>
+    private bool ResetsRole(in TextFacts facts)
+    {
+        var resets = false;
+        foreach (var step in _values.HasRole ? facts.Steps : [])
+        {
+            if (step.Kind == StepKind.DiscardAll || (step.Name.Text is { } name && ParameterValues.IsRole(name)))
+                resets = step.Kind != StepKind.Set;
+        }
+
+        return resets;
     }
 
     /// <summary>Notes that the server has answered, and owes no reply.</summary>
@@ -142,7 +154,7 @@ internal sealed class StartupValues
         var isReset = (news & (RelayEvents.Reset | RelayEvents.Discarded)) != 0;
         if (!isReset && !(mayReset && (news & RelayEvents.Set) != 0))
             return;
-        if (sole is { Discards: false } known)
+        if (sole is { } known)
         {
             LoseBy(server, known);
             return;
@@ -177,10 +189,12 @@ internal sealed class StartupValues
         StateAnswer answer = new([]);
         ErrorFields? error = null;
         if (!_areAllLost && _onlyLost is null)
-            (answer, error) = await StateQuery.AskAsync(session, server, StateEffects.Settings);
+            (answer, error) = await StateQuery.AskSettingsAsync(session, server);
         var lost = LostOf(server, answer);
         if (error is null && lost.Count > 0)
             error = await ServerQuery.RunAsync(server, lost.ChangesFrom(ParameterValues.Empty));
+        // The server has them now, which no statement of the client shows.
+        session.FollowedState?.Ledger?.Doubt();
         if (error is not null)
             return session.Lease.Break("startup parameters could not be given again", error);
         foreach (var (name, _) in _values.Items)
@@ -252,11 +266,9 @@ internal sealed class StartupValues
         return lost;
     }
 
-    private void LoseBy(ServerConnection server, SoleSetting done)
+    private void LoseBy(ServerConnection server, SessionStep done)
     {
-        if (!done.Resets)
-            return;
-        if (done.Name is not { } name)
+        if (done.Name.Text is not { } name)
         {
             server.ForgetUnreported();
             // RESET ALL does not change a role.

@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -7,26 +6,50 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Asks a server for its session state at the end of a transaction, if its statements may have changed it. The
-/// database's answer is then the state of both client and server. Changes that were rolled back are not in it. The
-/// client already has its own answer; only its next request waits.
+/// Settles the state of a session at the end of a transaction, if its statements may have changed it. Most changes are
+/// known (<see cref="SettingLedger"/>). The server is asked for the rest, and its answer is then the state of both
+/// client and server. The client already has its own answer; only its next request waits.
 /// </summary>
 internal static class StateQuery
 {
     private const StateEffects Pinning = StateEffects.Temporary | StateEffects.Locks | StateEffects.Cursors;
 
-    /// <summary>Asks, and applies the answer. False if the session has ended; the server is then closed.</summary>
-    internal static async Task<bool> RunAsync(ClientSession session)
+    /// <summary>The effects that a DISCARD ALL by itself is noted with.</summary>
+    private const StateEffects OfDiscard = StateEffects.Discards | StateEffects.Resets | StateEffects.Rescopes;
+
+    /// <summary>
+    /// Sends the question behind a request that is about to be flushed, which saves its round trip. The request has to
+    /// end outside of a transaction block.
+    /// </summary>
+    internal static void AskAhead(ClientSession session, ServerConnection server)
+    {
+        var plan = PlanOf(session, server);
+        if (plan is { Question: { } question, IsPrepared: true } && server.Statements.Use(question.Statement))
+        {
+            ServerQuery.Write(server, question.Statement);
+            session.Lease.AskedAhead = question;
+        }
+    }
+
+    /// <summary>Settles the state. False if the session has ended; the server is then closed.</summary>
+    internal static async ValueTask<bool> RunAsync(ClientSession session)
     {
         var server = session.Lease.Server!;
         var state = session.FollowedState!;
-        var sole = server.IsCockroach ? null : state.Sole;
+        var plan = PlanOf(session, server);
+        var about = plan.About;
+        var (answer, error) = (new StateAnswer([]), (ErrorFields?)null);
+        if (plan.Question is not null || session.Lease.AskedAhead is not null || session.Subscription is not null)
+        {
+            server.Notified = Listening.Reader(session, isNew: true);
+            (answer, error) = await AskAsync(session, server, plan);
+        }
+
+        if (error is null && plan.Asked is { } asked && (about & StateEffects.Settings) != 0)
+            state.Ledger!.Complete(answer, asked, server, session.Parameters);
+
+        var isReset = plan.Asked is not null && state.Ledger is { IsReset: true };
         var seen = state.TakeSeen();
-        var about = About(seen, state.Pins);
-        server.Notified = Listening.Reader(session, isNew: true);
-        var (answer, error) = sole is { } done
-            ? await KnowAsync(session, server, done)
-            : await AskAsync(session, server, about);
         var listens = StateEffects.None;
         if (
             error is null
@@ -37,95 +60,136 @@ internal static class StateQuery
             (listens, error) = await Listening.FollowAsync(session, server, ChannelSet.Of(answer.Channels));
         else
             session.Subscription?.Abort();
+
         // Without an answer, the state of the server is unknown, and the client's too.
         if (error is not null || !server.Replies.IsInSync || !server.Connection!.IsAlive)
-            return session.Lease.Break("session state unknown", error);
+            return GiveUp(session, server, error);
+
         // A client cannot keep what it has set there.
         if (server.Pool.Database.Config.Identity.Setting is { } signed)
             answer.Settings.Remove(signed);
+
         Listening.Attend(session, server);
         Apply(session, server, about, answer);
         session.StartupValues?.Given();
-        state.Pins =
-            (state.Pins & ~about)
-            | answer.Found
-            | (seen & StateEffects.Keeps)
-            | Hidden(session, seen, answer)
-            | Kept(session, about, answer)
-            | listens;
+        var kept = state.Pins & ~about & ~(isReset ? StateEffects.HiddenName : StateEffects.None);
+        var found = answer.Found | (seen & StateEffects.Keeps) | Hidden(session, seen, answer);
+        state.Settle(seen, kept | found | Kept(session, about, answer) | listens);
         if (state is { IsPinned: true, Mode: TransactionState.Refuse })
             return await DropAsync(session, server);
+
         return !state.IsPinned || IsPrepared(session, server) || await Prepare.RunAsync(session);
+    }
+
+    private static Plan PlanOf(ClientSession session, ServerConnection server)
+    {
+        var state = session.FollowedState!;
+        var seen = state.Seen;
+        var about = About(seen, state.Pins);
+        var isKnown =
+            (seen & (StateEffects.Unknown | StateEffects.AnySetting)) == 0
+            && state.Mode == TransactionState.Follow
+            && state.Ledger is not null;
+        var asked =
+            (about & StateEffects.Settings) == 0 ? []
+            : isKnown ? state.Ledger!.Unknown(server)
+            : null;
+        var parts = asked is null ? about : about & ~StateEffects.Settings;
+        if (asked is [] && (seen & ~OfDiscard) == 0 && state.Ledger is { IsDiscarded: true })
+            parts = StateEffects.None;
+
+        if (parts == StateEffects.None && asked is [])
+            return new Plan(about, asked, null, IsPrepared: false);
+
+        // A client that can prepare any statement could replace the question, and hide what it leaves to another user.
+        var mayBeReplaced =
+            (seen & (StateEffects.Unknown | StateEffects.Prepares | StateEffects.Deallocates)) != 0
+            && (server.Pool.HasForcedUser || server.Pool.Database.SignsIdentity);
+        var isPrepared = !mayBeReplaced && !server.IsCockroach && session.Host.Settings.MaxPreparedStatements > 0;
+        var names = asked ?? server.Pool.Database.Effects.Custom.All;
+        return new Plan(about, asked, Question.Of(parts, names, server.IsCockroach), isPrepared);
+    }
+
+    /// <summary>
+    /// Handles a question without an answer. If the database only refuses it, the client keeps its server, and nothing
+    /// has to be known. Otherwise the session ends, and the result is false.
+    /// </summary>
+    private static bool GiveUp(ClientSession session, ServerConnection server, ErrorFields? error)
+    {
+        if (error is null || error.IsFatal || !server.IsUsable || session.Subscription is not null)
+            return session.Lease.Break("session state unknown", error);
+
+        if (!server.Pool.Database.RefusesQuestions)
+            session.Host.Log.QuestionRefused(server.LogName, error.Message);
+
+        server.Pool.Database.RefusesQuestions = true;
+        session.FollowedState!.GoBlind();
+        session.StartupValues?.Given();
+        Listening.Attend(session, server);
+        return true;
     }
 
     /// <summary>The parts of the question that the statements make necessary.</summary>
     private static StateEffects About(StateEffects seen, StateEffects holds)
     {
         var about = seen & (StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | Pinning);
-        if ((seen & (StateEffects.Resets | StateEffects.HiddenName)) != 0)
+        if ((seen & (StateEffects.Resets | StateEffects.HiddenName | StateEffects.AnySetting)) != 0)
             about |= StateEffects.Settings;
         if ((seen & StateEffects.Deallocates) != 0)
             about |= StateEffects.Prepares;
         if ((seen & StateEffects.Unlistens) != 0)
             about |= StateEffects.Listens;
-        if ((seen & (StateEffects.Unknown | StateEffects.Calls | StateEffects.Discards)) != 0)
+        if ((seen & (StateEffects.Unknown | StateEffects.Discards)) != 0)
             about |= StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | Pinning;
         if ((seen & StateEffects.Ends) != 0)
             about |= holds & Pinning;
         return about;
     }
 
-    /// <summary>Asks the server for the state in <paramref name="about"/>.</summary>
-    internal static async Task<(StateAnswer Answer, ErrorFields? Error)> AskAsync(
+    /// <summary>Asks the server for all settings that its session has set, also within a transaction block.</summary>
+    internal static Task<(StateAnswer Answer, ErrorFields? Error)> AskSettingsAsync(
         ClientSession session,
-        ServerConnection server,
-        StateEffects about
+        ServerConnection server
     )
     {
-        if (about == StateEffects.None)
-            return (new StateAnswer([]), null);
-        var names = session.Host.CustomNames.All;
-        var isRead = server.Pool.Database.Effects.IsRead;
-        return await AskAsync(server, StateQuestion.Of(about, names, server.IsCockroach, isRead));
-    }
-
-    /// <summary>
-    /// Builds the answer without a question, for a transaction that changed a single setting. Only that setting's value
-    /// may have to be asked for.
-    /// </summary>
-    private static async Task<(StateAnswer Answer, ErrorFields? Error)> KnowAsync(
-        ClientSession session,
-        ServerConnection server,
-        SoleSetting done
-    )
-    {
-        StateAnswer answer = new([]);
-        ErrorFields? error = null;
-        if (done is { Resets: false, Name: { } set })
-        {
-            if (server.IsReported(set) && server.Parameters[set] is { } reported && Ascii.IsValid(reported))
-                answer.Settings.Add(set, reported);
-            else
-                (answer, error) = await AskAsync(server, StateQuestion.OfOne(set, server.IsCockroach));
-        }
-
-        foreach (var (name, value) in session.Parameters.Items)
-        {
-            if (!done.Touches(name))
-                answer.Settings.TryAdd(name, value);
-        }
-
-        return (answer, error);
+        var question = Question.Of(StateEffects.Settings, server.Pool.Database.Effects.Custom.All, server.IsCockroach);
+        return AskAsync(session, server, new Plan(StateEffects.Settings, null, question, IsPrepared: false));
     }
 
     private static async Task<(StateAnswer Answer, ErrorFields? Error)> AskAsync(
+        ClientSession session,
         ServerConnection server,
-        string question
+        Plan plan
     )
     {
-        var answer = await ServerQuery.AskAsync(server, question);
-        if (answer.Error?.SqlState == SqlState.QueryCanceled && server.Replies.IsInSync)
-            answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(question));
+        // The request may have failed, which changes the question.
+        var early = session.Lease.AskedAhead;
+        session.Lease.AskedAhead = null;
+        var answer = early is null ? null : await ServerQuery.AskAsync(server, early.Statement, isSent: true);
+        if (plan.Question is not { } question || (answer is not null && !server.IsQuiet))
+            return (new StateAnswer([]), server.IsQuiet ? null : answer?.Error);
+
+        session.Counters.StateQuestions++;
+        session.FollowedState?.Cost?.Asked();
+        if (!ReferenceEquals(early, question))
+            answer = plan.IsPrepared ? await ServerQuery.AskAsync(server, question.Statement, isSent: false) : null;
+
+        // A function may have deallocated it.
+        if (answer?.Error?.SqlState == SqlState.InvalidStatementName && server.IsQuiet)
+        {
+            server.Statements.Remove(question.Statement);
+            answer = null;
+        }
+
+        answer ??= await ServerQuery.AskAsync(server, question.Sql);
+        if (answer.Error is { IsFatal: false } && server.IsUsable)
+        {
+            var lists = (plan.About & StateEffects.Settings) != 0 && plan.Asked is null;
+            answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(question.Sql, lists, server.IsCockroach));
+            if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })
+                await ServerQuery.RunAsync(server, "ROLLBACK");
+        }
+
         return (new StateAnswer(answer.Rows), answer.Error);
     }
 
@@ -170,7 +234,7 @@ internal static class StateQuery
             && session.Parameters["client_encoding"] is { } encoding
             && !encoding.Equals("UTF8", StringComparison.OrdinalIgnoreCase);
         var byFunction =
-            session.Host.CustomNames.LacksThoseOfFunctions && (seen & (StateEffects.Calls | StateEffects.Unknown)) != 0;
+            session.Pool!.Database.Effects.Custom.LacksThoseOfFunctions && (seen & StateEffects.Unknown) != 0;
         return (seen & StateEffects.HiddenName) != 0 || foreign || byFunction
             ? StateEffects.HiddenName
             : StateEffects.None;
@@ -216,4 +280,10 @@ internal static class StateQuery
         session.Connection.Flush();
         return true;
     }
+
+    /// <summary>The way to settle a session's state.</summary>
+    /// <param name="About">The kinds of state that may have changed.</param>
+    /// <param name="Asked">The settings that are asked for by name; null if the server lists all.</param>
+    /// <param name="Question">Null if everything is known.</param>
+    private readonly record struct Plan(StateEffects About, string[]? Asked, Question? Question, bool IsPrepared);
 }

@@ -1,52 +1,55 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The changes that a client whose server changes may have made to its session. This type only notes possible changes.
-/// At the end of the transaction <see cref="StateQuery"/> asks the server which state has to follow the client. When
-/// the lease ends in doubt, <see cref="Cleaning"/> removes the rest. One for each client; ordinary statements need only
-/// a text search and no memory.
+/// The changes that a client whose server changes may have made to its session, from the facts of its statements. At
+/// the end of the transaction <see cref="StateQuery"/> settles which state has to follow the client. When the lease
+/// ends in doubt, the server is cleaned. One for each client; harmless statements need no memory.
 /// </summary>
 internal sealed class StateWatch(ClientSession session, TransactionState mode)
 {
-    private const StateEffects AlwaysAsked =
-        StateEffects.Leaves | StateEffects.Resets | StateEffects.Discards | StateEffects.Unknown | StateEffects.Calls;
-
-    /// <summary>Effects that the server's answer may not show completely.</summary>
-    private const StateEffects Doubtful =
-        StateEffects.Unknown
-        | StateEffects.HiddenName
-        | StateEffects.Calls
-        | StateEffects.Unsure
-        | StateEffects.Lasts
-        | StateEffects.Executes;
-
-    /// <summary>
-    /// Effects after which a name in a text may mean another table, because search_path may have changed.
-    /// </summary>
-    private const StateEffects Renames =
-        StateEffects.Settings
+    private const StateEffects AlwaysSettled =
+        StateEffects.Leaves
         | StateEffects.Resets
         | StateEffects.Discards
         | StateEffects.Unknown
-        | StateEffects.Calls
-        | StateEffects.Executes
-        | StateEffects.Rescopes;
+        | StateEffects.AnySetting;
+
+    /// <summary>Effects that the server's answer may not show completely.</summary>
+    private const StateEffects Doubtful =
+        StateEffects.Unknown | StateEffects.HiddenName | StateEffects.Unsure | StateEffects.Lasts;
+
+    /// <summary>Effects after which a name in a text may mean another table, because search_path may differ.</summary>
+    private const StateEffects Renames = StateEffects.Discards | StateEffects.Unknown | StateEffects.Rescopes;
+
+    /// <summary>The effects that a text's steps show more exactly, with the values of its parameters.</summary>
+    private const StateEffects OfSteps = StateEffects.Settings | StateEffects.Resets | StateEffects.HiddenName;
 
     private long _renamings;
-    private SoleSetting? _sole;
-    private bool _hasSucceeded;
-    private bool _isMixed;
+    private StateEffects _doubt;
+
+    /// <summary>
+    /// The effects of the texts that were prepared by SQL in this lease, and by a Parse that is not followed.
+    /// </summary>
     private StateEffects _prepared;
     private StateEffects _unfollowed;
-    private StateEffects _doubt;
-    private bool _hasChangedSchema;
-    private bool _hasMadeFunction;
+
+    /// <summary>The effects that the client's temporary objects may give to any of its statements.</summary>
+    private StateEffects _ofTemporary;
+
+    private SchemaChanges? _changes;
+    private bool _hasUnread;
+    private bool _changesSchema;
+
+    /// <summary>A statement of the lease explains why the server reports a changed setting.</summary>
+    private bool _mayReport;
+
+    /// <summary>The last of the lease's steps that begin or end a transaction.</summary>
+    private StepKind? _block;
     private bool _usesLocks;
     private bool _asksForLock;
 
@@ -55,12 +58,26 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     /// <summary>The present lease may have taken a value from a sequence.</summary>
     internal bool HasDrawn { get; private set; }
 
-    /// <summary>The effects of the present lease that the server was not asked about yet.</summary>
+    /// <summary>The effects of the present lease that are not settled yet.</summary>
     internal StateEffects Seen { get; private set; }
 
+    /// <summary>The changes of settings among them; null before the client's first.</summary>
+    internal SettingLedger? Ledger { get; private set; }
+
+    /// <summary>The most expensive statement of the lease, and the reason.</summary>
+    internal Cause? Cause { get; private set; }
+
+    /// <summary>A statement that is not settled yet may have changed the rules for reading texts.</summary>
+    internal bool MayChangeRules { get; private set; }
+
     /// <summary>
-    /// A number for the session's latest change that may alter the meaning of names, while the server was not asked
-    /// about it; 0 if the known settings are correct.
+    /// The database has refused a question about this session, so the client keeps its server for good.
+    /// </summary>
+    internal bool IsBlind { get; private set; }
+
+    /// <summary>
+    /// A number for the session's latest change that may alter the meaning of names, while it is not settled; 0 if the
+    /// known settings are correct.
     /// </summary>
     internal long ScopeChange => (Seen & Renames) == StateEffects.None ? 0 : _renamings;
 
@@ -69,33 +86,16 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
 
     internal bool IsPinned => Pins != StateEffects.None || session.UsedStatements is { IsOnlyAtServer: true };
 
-    /// <summary>The server has not answered a text that names an advisory lock function. Any thread.</summary>
+    /// <summary>The server has not answered a text that may wait for an advisory lock. Any thread.</summary>
     internal bool WaitsForLock => _asksForLock && session.Lease.Server is { Replies.IsBusy: true };
 
-    /// <summary>The server has to be asked before another client gets it, or before this client continues.</summary>
-    internal bool MustLook => Seen != StateEffects.None && (Seen & Asked) != StateEffects.None;
+    /// <summary>The state has to be settled before another client gets the server, or this client continues.</summary>
+    internal bool MustLook => Seen != StateEffects.None && (Seen & Settled) != StateEffects.None && !IsBlind;
 
-    /// <summary>
-    /// The single successful SET, RESET or DISCARD ALL since the last question to the server; null if there was
-    /// anything else.
-    /// </summary>
-    internal SoleSetting? Sole =>
-        _hasSucceeded
-        && !_isMixed
-        && mode == TransactionState.Follow
-        && (Pins & StateEffects.HiddenName) == 0
-        && (Seen & ~Known) == 0
-            ? _sole
-            : null;
+    private KnownEffects Known => session.Pool!.Database.Effects;
 
-    private StateEffects Known =>
-        StateEffects.Settings
-        | StateEffects.Resets
-        | StateEffects.Unsure
-        | (_sole is { Discards: true } ? StateEffects.Discards : StateEffects.None);
-
-    private StateEffects Asked =>
-        AlwaysAsked
+    private StateEffects Settled =>
+        AlwaysSettled
         | (
             session.Prepared.Count > 0 || session.Lease.Server is { Prepared.Count: > 0 }
                 ? StateEffects.Deallocates
@@ -110,54 +110,41 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     /// </summary>
     internal static void Brought(ClientSession session, string setting)
     {
-        if (!session.Host.CustomNames.Add(setting) && session.FollowedState is { } state)
+        if (!session.Pool!.Database.Effects.Custom.Add(setting) && session.FollowedState is { } state)
             state.Pins |= StateEffects.HiddenName;
     }
 
-    /// <summary>Notes the effects of a query that is sent to the server.</summary>
-    /// <param name="isPlain">As <see cref="StateScan.IsPlain"/>.</param>
-    internal void See(ReadOnlySpan<byte> sql, bool isPlain)
+    /// <summary>Notes a statement that is sent to the server.</summary>
+    /// <param name="bind">The body of its Bind; empty for a Query, or if it has not arrived whole.</param>
+    /// <param name="isBound">The statement only runs if an Execute follows.</param>
+    internal void Ran(in TextFacts facts, ReadOnlySpan<byte> bind = default, bool isBound = false)
     {
-        if (isPlain)
-        {
-            SeePlain(sql, calls: true);
-            return;
-        }
+        HasDrawn |= facts.Has(TextTraits.Draws);
+        if (_asksForLock || facts.Has(TextTraits.Advisory))
+            Locks(facts);
 
-        var effects = EffectsOf(sql, whole: true);
-        Draws(true);
-        Locks(StateScan.NamesAdvisoryLock(sql));
-        var sole = SoleOf(effects, sql);
-        Ran(sole is null ? effects | Named(sql, isPlain: false) : effects, sole);
+        if (facts.Details is not null || (facts.All | _ofTemporary | Seen) != 0 || facts.Has(TextTraits.ChangesSchema))
+            Note(facts, bind, isBound);
     }
 
-    /// <summary>Notes a plain query that is sent to the server.</summary>
-    /// <param name="calls">It may call functions.</param>
-    internal void SeePlain(ReadOnlySpan<byte> sql, bool calls)
+    /// <summary>Notes a statement that may or may not run, and whose parameters are unknown.</summary>
+    internal void MayRun(in TextFacts facts)
     {
-        Draws(StateScan.MayDraw(sql, calls));
-        Locks(calls && StateScan.NamesAdvisoryLock(sql));
-        Ran(Named(sql, isPlain: true));
+        var hasSteps = facts.Steps.Length > 0;
+        Ran(facts);
+        if (hasSteps)
+            Ledger?.Doubt();
     }
 
-    /// <summary>Notes a query that is too long to be read.</summary>
-    internal void NoteUnread() => Ran(StateEffects.Unknown);
+    /// <summary>Notes an Execute.</summary>
+    internal void Executed(bool isUnnamed) => Ledger?.Executed(isUnnamed);
 
-    /// <summary>The single setting that a text changes, if it is the only statement of its transaction.</summary>
-    internal SoleSetting? SoleOf(StateEffects effects, ReadOnlySpan<byte> sql) =>
-        effects is StateEffects.Settings or StateEffects.Resets or StateEffects.Discards
-        && session.Lease.Server is { Replies.IsInSync: true }
-            ? SoleSetting.Of(sql)
-            : null;
-
-    /// <summary>
-    /// Notes a Parse whose statement is not followed. <see cref="RunUnfollowed"/> notes an Execute, which may run any
-    /// of them.
-    /// </summary>
-    internal void NoteUnfollowed(ReadOnlySpan<byte> body)
+    /// <summary>Notes a Parse whose statement is not followed. Any Execute may run any of them from then on.</summary>
+    internal void NoteUnfollowed(in TextFacts facts)
     {
-        var sql = body[(body.IndexOf((byte)0) + 1)..];
-        _unfollowed |= EffectsOf(sql, !body.IsEmpty) | Named(sql, isPlain: false);
+        _unfollowed |= Lasting(facts);
+        if (facts.Details is { } details)
+            NoteSchema(details);
     }
 
     /// <inheritdoc cref="NoteUnfollowed"/>
@@ -166,13 +153,11 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     /// <summary>Notes changes that the server has reported.</summary>
     internal void Heard(RelayEvents news)
     {
-        if ((news & RelayEvents.Reported) != 0)
-        {
-            // A setting has changed, by whatever means.
-            Seen |= StateEffects.Settings;
-            if (_sole is { Name: { } name } && session.Lease.Server?.IsReported(name) != true)
-                _isMixed = true;
-        }
+        Ledger?.Heard(news);
+
+        // A setting has changed by means that dcp does not know.
+        if ((news & RelayEvents.Reported) != 0 && !_mayReport)
+            Ran(StateEffects.AnySetting | StateEffects.Rescopes);
 
         if ((news & RelayEvents.Discarded) != 0)
         {
@@ -180,90 +165,70 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
             Pins &= ~StateEffects.HiddenName;
         }
 
-        if ((news & RelayEvents.ChangedSchema) != 0)
-        {
-            // The database may call a new function by itself, through an event trigger.
-            _doubt |= StateEffects.Unsure;
-            _hasChangedSchema = true;
-            _hasMadeFunction |= (news & RelayEvents.MadeFunction) != 0;
-            session.Pool!.Database.Effects.SchemaChanged(_hasMadeFunction);
-        }
-
-        if (_sole is null)
-            return;
-        _hasSucceeded |= (news & (RelayEvents.Set | RelayEvents.Reset | RelayEvents.Discarded)) != 0;
-        _isMixed |= (news & RelayEvents.Failed) != 0;
+        if ((news & RelayEvents.ChangedSchema) != 0 && _hasUnread)
+            _changes = Known.Touch(_changes, new SchemaChange([NameKey.Everything], StateEffects.Unknown, false));
     }
 
-    internal StateEffects EffectsOf(ReadOnlySpan<byte> sql, bool whole)
+    /// <summary>Notes effects that no step describes.</summary>
+    internal void Ran(StateEffects effects)
     {
-        if (!whole)
-            return StateEffects.Unknown;
-        return StateScan.IsPlain(sql) ? StateEffects.None : StateScan.Of(sql, HasBackslashes, session.Host.CustomNames);
-    }
-
-    /// <summary>The effects of the names in a text, such as functions.</summary>
-    internal StateEffects Named(ReadOnlySpan<byte> sql, bool isPlain)
-    {
-        var known = session.Pool!.Database.Effects;
-        var doubt = known.Doubt;
-        var names = known.Names;
-        return names.IsEmpty || (isPlain && names.OnlyCalls) ? doubt : doubt | names.EffectsOf(sql, isPlain);
-    }
-
-    /// <summary>Notes whether a text for the server names an advisory lock function.</summary>
-    internal void Locks(bool isLock)
-    {
-        // With several texts in one batch, any of them may be the one that waits.
-        _asksForLock = isLock || WaitsForLock;
-        if (!isLock || _usesLocks)
-            return;
-        _usesLocks = true;
-        AdvisoryLocks.Add(session, this);
-    }
-
-    /// <summary>Notes whether a statement may take a value from a sequence.</summary>
-    internal void Draws(bool mayDraw) => HasDrawn |= mayDraw;
-
-    /// <summary>Notes the Bind of a prepared statement.</summary>
-    internal void Ran(Statement statement)
-    {
-        var known = session.Pool!.Database.Effects;
-        var effects = statement.EffectsFor(session.Host.CustomNames);
-        if (effects != StateEffects.None && HasBackslashes)
-            effects = StateEffects.Unknown;
-        Draws(statement.MayDraw);
-        Ran(effects | known.Doubt | statement.NamedFor(known.Names));
-    }
-
-    internal void Ran(StateEffects effects, SoleSetting? sole = null)
-    {
-        _isMixed |= _sole is not null || (sole is not null && Seen != StateEffects.None);
-        _sole ??= sole;
-        HasDrawn |= (effects & StateEffects.Draws) != 0;
         if (effects == StateEffects.None)
             return;
-        // A statement that was prepared by SQL cannot prepare others.
-        if ((effects & StateEffects.Prepares) != 0)
-            _prepared |= effects & ~StateEffects.Prepares;
-        effects = WithPrepared(effects);
+
+        if ((effects & StateEffects.Executes) != 0)
+            effects = WithPrepared(effects);
+
         if ((effects & Renames) != 0)
             _renamings++;
+
+        if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
+            MayChangeRules = true;
+
+        _mayReport |= (effects & (AlwaysSettled | StateEffects.Rescopes)) != 0;
         Seen |= effects;
         _doubt |= effects & Doubtful;
     }
 
     /// <summary>Adds the effects of the statements that were prepared by SQL, if a text executes one.</summary>
     internal StateEffects WithPrepared(StateEffects effects) =>
-        (effects & StateEffects.Executes) != 0 ? effects | _prepared : effects;
+        (effects & StateEffects.Executes) == 0
+            ? effects
+            : effects
+                | _prepared
+                | (
+                    session.Prepared.EffectsFor(session.Parameters.Rules, Known.Names, Lasting) & ~StateEffects.Prepares
+                );
 
+    /// <summary>Returns the effects that were not settled, and forgets them.</summary>
     internal StateEffects TakeSeen()
     {
         var seen = Seen;
-        Seen = StateEffects.None;
-        _sole = null;
-        _hasSucceeded = _isMixed = false;
+        Seen = _prepared = StateEffects.None;
+        Ledger?.Clear();
+        _block = null;
+        _mayReport = MayChangeRules = false;
         return seen;
+    }
+
+    /// <summary>Notes the state that keeps the client on its server after these effects.</summary>
+    internal void Settle(StateEffects seen, StateEffects pins)
+    {
+        Pins = pins;
+        const StateEffects passed = StateEffects.Unknown | StateEffects.Lasts | StateEffects.Rescopes;
+        _ofTemporary =
+            (pins & StateEffects.Temporary) == 0 ? StateEffects.None
+            : (seen & (StateEffects.Temporary | StateEffects.Unknown)) == 0 ? _ofTemporary
+            : _ofTemporary | (seen & passed);
+    }
+
+    /// <summary>
+    /// Gives up following the session. The server is the client's own from now on, and closed after it.
+    /// </summary>
+    internal void GoBlind()
+    {
+        IsBlind = true;
+        Pins |= StateEffects.Keeps;
+        _doubt |= StateEffects.Lasts;
     }
 
     /// <summary>Ends the notes of a lease, and says which cleaning the server needs before the next client.</summary>
@@ -273,29 +238,165 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         var isLeft = isLeaving && (IsPinned || MustLook);
         if (_usesLocks)
             AdvisoryLocks.Remove(session);
-        _usesLocks = _asksForLock = false;
+
+        _usesLocks = _asksForLock = HasDrawn = false;
         TakeSeen();
+        EndChanges();
         var doubt = _doubt;
         _doubt = StateEffects.None;
-        if (_hasChangedSchema)
-            session.Pool!.Database.Effects.SchemaChanged(_hasMadeFunction);
-        _hasChangedSchema = _hasMadeFunction = HasDrawn = false;
-        if ((doubt & StateEffects.Lasts) != 0)
-            return CleaningNeed.Close;
-        return isLeft || doubt != StateEffects.None ? CleaningNeed.Clean : CleaningNeed.None;
+        var need =
+            (doubt & StateEffects.Lasts) != 0 ? CleaningNeed.Close
+            : isLeft || (isLeaving && doubt != StateEffects.None) ? CleaningNeed.Clean
+            : doubt != StateEffects.None ? CleaningNeed.Later
+            : CleaningNeed.None;
+        if (need != CleaningNeed.None)
+        {
+            session.Counters.Cleanings++;
+            Cost?.Cleaned();
+        }
+
+        Cause = null;
+        return need;
     }
+
+    /// <summary>Notes that the lease's changes of the schema are committed or rolled back.</summary>
+    internal void EndChanges()
+    {
+        if (_changes is not null)
+            Known.Done(_changes);
+
+        if (_changesSchema)
+            Known.LookSoon();
+
+        _changes = null;
+        _hasUnread = _changesSchema = false;
+    }
+
+    /// <summary>The figures of the statement that is the reason for a question or a cleaning now.</summary>
+    internal StateCost? Cost =>
+        Cause is null ? null : session.Pool!.Database.StateCosts.Of(session.Pool.User.Name, Cause);
 
     /// <summary>
     /// The error for a statement that is refused; null for all others. In a failed transaction PostgreSQL's own error
     /// comes first.
     /// </summary>
-    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql)
+    internal ErrorFields? RefusalOf(ServerConnection server, in TextFacts facts)
     {
         if (mode != TransactionState.Refuse || server.Replies.Status == TransactionStatus.Failed)
             return null;
-        var leaves = EffectsOf(sql, whole: true) & StateEffects.Leaves;
+
+        var leaves = facts.Effects & StateEffects.Leaves;
         return leaves == StateEffects.None ? null : StateRefusal.Of(leaves);
     }
 
-    private bool HasBackslashes => session.Parameters["standard_conforming_strings"] is "off";
+    /// <summary>The effects of a text that runs at an unknown time, so that its steps are of no use.</summary>
+    private static StateEffects Lasting(TextFacts facts)
+    {
+        var sets = (facts.All & (StateEffects.Settings | StateEffects.Resets | StateEffects.Discards)) != 0;
+        return sets ? facts.All | StateEffects.AnySetting | StateEffects.Rescopes : facts.All;
+    }
+
+    private void Locks(in TextFacts facts)
+    {
+        // With several texts in one batch, any of them may be the one that waits.
+        _asksForLock = facts.Has(TextTraits.WaitsForLock) || WaitsForLock;
+        if (_usesLocks || (!_asksForLock && (facts.All & StateEffects.Locks) == 0))
+            return;
+
+        _usesLocks = true;
+        AdvisoryLocks.Add(session, this);
+    }
+
+    private void Note(in TextFacts facts, ReadOnlySpan<byte> bind, bool isBound)
+    {
+        Ledger?.Next();
+        var effects = (facts.Effects & ~OfSteps) | facts.Indirect | _ofTemporary;
+        _changesSchema |= facts.Has(TextTraits.ChangesSchema) && facts.Details is not { Changes.Length: > 0 };
+        if (facts.Details is { } details)
+        {
+            var hasEntries = false;
+            foreach (var step in details.Steps)
+                effects |= Note(step, bind, ref hasEntries);
+
+            foreach (var name in details.Settings)
+                effects |= NoteSetting(StepKind.Set, name, null);
+
+            if (hasEntries && isBound)
+                Ledger!.Bound();
+
+            // A statement that was prepared by SQL cannot prepare others.
+            if ((facts.Effects & StateEffects.Prepares) != 0)
+                _prepared |= Lasting(facts) & ~StateEffects.Prepares;
+
+            var isWorse = (effects & ~Seen & StateEffects.Unknown) != 0 || (Seen & AlwaysSettled) == 0;
+            Cause = isWorse ? details.Cause ?? Cause : Cause ?? details.Cause;
+            _hasUnread |= ReferenceEquals(details, TextFacts.Unread.Details);
+            NoteSchema(details);
+        }
+
+        Ran(effects);
+    }
+
+    private void NoteSchema(TextDetails details)
+    {
+        foreach (var change in details.Changes)
+            _changes = Known.Touch(_changes, change);
+
+        if (details.Unknown.Length > 0)
+            Known.Missed(details.Unknown);
+    }
+
+    private StateEffects Note(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasEntries)
+    {
+        switch (step.Kind)
+        {
+            case StepKind.Begin or StepKind.End:
+                _block = _block == StepKind.End ? StepKind.End : step.Kind;
+                return StateEffects.None;
+            case StepKind.ResetAll or StepKind.DiscardAll:
+                hasEntries = MayChangeRules = true;
+                Enter(step.Kind, null, null);
+                return StateEffects.Resets | StateEffects.Rescopes;
+            case not (StepKind.Set or StepKind.Reset):
+                return StateEffects.None;
+        }
+
+        var rules = session.Parameters.Rules | (MayChangeRules ? SqlRules.Unsure : SqlRules.Standard);
+        var name = step.Name.TextIn(bind, rules);
+        var isLocal = step.IsLocal.TruthIn(bind);
+        _mayReport = true;
+        MayChangeRules |=
+            name is null || SettingNames.Is(name, SettingNames.Strings) || SettingNames.Is(name, SettingNames.Encoding);
+        if (isLocal == true || (name is not null && SettingNames.IsOfTransaction(name)))
+            return StateEffects.None;
+
+        if (name is null)
+            return StateEffects.Settings | StateEffects.AnySetting | StateEffects.HiddenName | StateEffects.Rescopes;
+
+        if (SettingNames.Is(name, "seed"))
+            return StateEffects.Unsure;
+
+        hasEntries = true;
+        var value = step.IsUncertain || isLocal is null ? null : step.Value.TextIn(bind, rules);
+        return NoteSetting(step.Kind, SettingNames.Present(name), value);
+    }
+
+    private StateEffects NoteSetting(StepKind kind, string name, string? value)
+    {
+        Enter(kind, name, value);
+        MayChangeRules |= SettingNames.Is(name, SettingNames.Strings) || SettingNames.Is(name, SettingNames.Encoding);
+        return (kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
+            | (SettingNames.Rescopes(name) ? StateEffects.Rescopes : StateEffects.None)
+            | (Known.Custom.Add(name) ? StateEffects.None : StateEffects.HiddenName | StateEffects.AnySetting);
+    }
+
+    private void Enter(StepKind kind, string? name, string? value)
+    {
+        var replies = session.Lease.Server!.Replies;
+        var isInBlock =
+            _block != StepKind.End
+            && !replies.HasEarlier
+            && (_block == StepKind.Begin || replies.Status != TransactionStatus.Idle);
+        (Ledger ??= new SettingLedger()).Add(session.Parameters, kind, name, value, isInBlock);
+    }
 }

@@ -96,8 +96,9 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
         {
             if (mention.Prepares || mine.Find(mention.Name) is not { } named)
                 continue;
-            session.FollowedState?.Ran(named.Statement);
-            takesAll |= SqlText.MayTakeAllStatements(named.Statement.Body);
+            var facts = session.Gears.FactsOf(named);
+            session.FollowedState?.MayRun(facts);
+            takesAll |= facts.Has(TextTraits.TakesAll);
         }
 
         return takesAll;

@@ -15,9 +15,10 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatementRelay(ClientSession session)
 {
-    private const StateEffects Asking = StateEffects.Recalls | StateEffects.Lists;
+    private KeptFacts _unnamed;
 
-    private UnnamedText _unnamed;
+    /// <summary>The client's statement that the unnamed one deallocates; null if that does anything else.</summary>
+    private ClientStatement? _deallocates;
     private ClientStatements? _mine;
     private StatementScope? _scope;
 
@@ -36,10 +37,16 @@ internal sealed class StatementRelay(ClientSession session)
     internal bool IsOnlyAtServer => _mine is { IsOnlyAtServer: true };
 
     /// <summary>Notes a simple query, which ends the unnamed statement.</summary>
-    internal void Ran(ReadOnlySpan<byte> sql, bool isPlain)
+    internal void Ran(in TextFacts facts)
     {
         _mine?.ForgetUnnamed();
-        (isPlain ? _scope : Scope)?.See(sql, isPlain);
+        See(facts, default);
+    }
+
+    private void See(in TextFacts facts, ReadOnlySpan<byte> bind)
+    {
+        if (facts.Details is not null)
+            (facts.Has(TextTraits.Ordinary) && !facts.Has(TextTraits.Data) ? _scope : Scope)?.See(facts, bind);
     }
 
     internal void TransactionOver() => _scope?.TransactionOver();
@@ -49,21 +56,12 @@ internal sealed class StatementRelay(ClientSession session)
     /// </summary>
     internal StatementLoans? Loans { get; private set; }
 
-    /// <summary>
-    /// One of the statements may ask for session memory: a sequence value, or the list of prepared statements.
-    /// Otherwise a Bind needs no check for that.
-    /// </summary>
-    internal bool HasAsking { get; private set; }
-
-    /// <summary>The effects of the statement that a Bind names.</summary>
-    /// <param name="bind">The message's body, as on the wire.</param>
-    internal StateEffects EffectsOfBind(ReadOnlySpan<byte> bind) =>
-        StatementHead.TryRead(FrontendCode.Bind, bind, out var head) ? EffectsOf(head.Name) : StateEffects.None;
-
-    private StateEffects EffectsOf(ReadOnlySpan<byte> name) =>
-        name.IsEmpty
-            ? _unnamed.Effects
-            : Mine.Find(name)?.Statement.EffectsFor(session.Host.CustomNames) ?? StateEffects.None;
+    /// <summary>The facts of the statement of this name; the default if the client has none.</summary>
+    internal TextFacts FactsOf(ReadOnlySpan<byte> name) =>
+        !name.IsEmpty ? (Mine.Find(name) is { } named ? session.Gears.FactsOf(named) : default)
+        : Mine.KeepsUnnamed && _deallocates is null
+            ? _unnamed.Of(Mine.Unnamed, session.Gears.Rules, session.Gears.Names)
+        : _unnamed.Last;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
     internal bool IsFull => Mine.Size >= StatementLimits.MostMemory;
@@ -183,13 +181,19 @@ internal sealed class StatementRelay(ClientSession session)
         return server.Statements.HasUnnamedOf(Mine) ? server.Statements.UnnamedShape : ResultShape.Unknown;
     }
 
+    /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
+    internal bool IsReady(ServerConnection server, ClientStatement named) =>
+        Loans is null
+        && server.Statements.Has(named.Statement)
+        && (named.Shape == ResultShape.Unknown || named.Shape == server.Statements.ShapeOf(named.Statement));
+
     /// <summary>The server already has the statement that a client is about to prepare.</summary>
     internal bool IsAt(ServerConnection server, ReadOnlySpan<byte> afterName) =>
         server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
 
     /// <summary>The error for a statement that is refused; null for all others.</summary>
-    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql) =>
-        Rewriting.RefusalOf(session, server, sql);
+    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql, in TextFacts facts) =>
+        Rewriting.RefusalOf(session, server, sql, facts);
 
     /// <summary>
     /// Handles a complete Parse with a name; <paramref name="afterName"/> is the part of its body after the name. Not
@@ -199,8 +203,8 @@ internal sealed class StatementRelay(ClientSession session)
     {
         session.Counters.ClientParses++;
         var statement = Scope.Intern(afterName);
-        HasAsking |= (statement.EffectsFor(session.Host.CustomNames) & Asking) != 0;
-        ClientStatement named = new(Mine, name.ToArray(), statement);
+
+        ClientStatement named = new(Mine, name.ToArray(), statement, session.Gears.Rules);
         if (Mine.Find(name) is not null)
         {
             ParseAgain(server, named, afterName);
@@ -306,14 +310,14 @@ internal sealed class StatementRelay(ClientSession session)
     /// Notes a Parse without a name, of which only the beginning may have arrived. True if another message was sent
     /// instead; false if it can be sent as it is.
     /// </summary>
-    /// <param name="isPlain">As <see cref="StateScan.IsPlain"/>.</param>
-    internal bool ParseUnnamed(ServerConnection server, ReadOnlySpan<byte> afterName, bool whole, bool isPlain)
+    internal bool ParseUnnamed(ServerConnection server, ReadOnlySpan<byte> afterName, bool whole, in TextFacts facts)
     {
-        DatabaseCommand.See(server, afterName);
-        _unnamed = UnnamedText.Of(session.FollowedState, Mine, afterName, whole, isPlain);
-        HasAsking |= (_unnamed.Effects & Asking) != 0;
-        Lend(server, _unnamed.Mentions ?? []);
-        var replaced = _unnamed.Deallocates is not null;
+        if (!facts.IsPlain)
+            DatabaseCommand.See(server, afterName);
+
+        KeepUnnamed(facts);
+        Lend(server, facts.Mentions);
+        var replaced = _deallocates is not null;
         if (replaced)
         {
             byte[] other = [.. Deallocation.OfDuplicate, 0, 0, 0];
@@ -337,14 +341,24 @@ internal sealed class StatementRelay(ClientSession session)
         return replaced;
     }
 
+    /// <summary>Notes the facts of a new unnamed statement.</summary>
+    internal void KeepUnnamed(in TextFacts facts)
+    {
+        var rules = session.Gears.Rules;
+        _unnamed = new KeptFacts(rules);
+        _unnamed.Keep(facts, rules, session.Gears.Names);
+        _deallocates = facts.Details?.Deallocates is { } name ? Mine.Find(name) : null;
+    }
+
     /// <summary>Handles a Parse that was collected because it is longer than the client's input buffer.</summary>
     internal void ParseLong(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
-        if (!name.IsEmpty)
-            Parse(server, name, afterName);
-        else if (RefusalOf(server, afterName) is { } refusal)
+        var facts = session.Gears.Read(afterName);
+        if (RefusalOf(server, afterName, facts) is { } refusal)
             RefusedRequest.SendParse(server, refusal);
-        else if (!ParseUnnamed(server, afterName, whole: true, StateScan.IsPlain(afterName)))
+        else if (!name.IsEmpty)
+            Parse(server, name, afterName);
+        else if (!ParseUnnamed(server, afterName, whole: true, facts))
             StatementHead.WriteParse(server.Connection!, [], afterName);
     }
 
@@ -360,11 +374,12 @@ internal sealed class StatementRelay(ClientSession session)
         ReadOnlySpan<byte> bind = default
     )
     {
-        if (request == Request.Bind && HasAsking && (EffectsOf(name) & StateEffects.Lists) != 0)
+        var facts = request == Request.Bind ? FactsOf(name) : default;
+        if ((facts.All & StateEffects.Lists) != 0)
             StatementView.ShowWithin(session, server);
         if (name.IsEmpty)
         {
-            UseUnnamed(server, request, bind);
+            UseUnnamed(server, request, facts, bind);
             return default;
         }
 
@@ -390,17 +405,14 @@ internal sealed class StatementRelay(ClientSession session)
 
         if (request == Request.Bind)
         {
-            BoundTakesAll =
-                named.Statement.EffectsFor(session.Host.CustomNames) != StateEffects.None
-                && SqlText.MayTakeAllStatements(named.Statement.Body);
-            session.FollowedState?.Ran(named.Statement);
-            session.FollowedState?.Locks(named.Locks);
+            BoundTakesAll = facts.Has(TextTraits.TakesAll);
+            session.FollowedState?.Ran(facts, bind, isBound: true);
             Run(server, named.Statement.Mentions);
         }
 
         var serverName = Ensure(server, named);
         if (request == Request.Bind)
-            Scope.See(named.Statement.Body, named.IsPlain, bind);
+            See(facts, bind);
         server.Replies.Sent(
             new PendingRequest
             {
@@ -412,25 +424,21 @@ internal sealed class StatementRelay(ClientSession session)
         return serverName;
     }
 
-    private void UseUnnamed(ServerConnection server, Request request, ReadOnlySpan<byte> bind)
+    private void UseUnnamed(ServerConnection server, Request request, in TextFacts facts, ReadOnlySpan<byte> bind)
     {
         if (request == Request.Bind)
         {
-            BoundTakesAll = _unnamed.TakesAll;
-            BoundDeallocates = _unnamed.Deallocates;
+            BoundTakesAll = facts.Has(TextTraits.TakesAll);
+            BoundDeallocates = _deallocates;
             if (BoundDeallocates is not null)
                 Ensure(server, Statement.Duplicate);
-            session.FollowedState?.Draws(_unnamed.MayDraw);
-            session.FollowedState?.Locks(_unnamed.Locks);
+
             if (server.Replies.IsBatchOpen)
                 Mine.UsedAtOnce();
-            session.FollowedState?.Ran(
-                _unnamed.Effects,
-                server.Replies is { Status: TransactionStatus.Idle, Count: <= 1 } ? _unnamed.Sole : null
-            );
-            Run(server, _unnamed.Mentions ?? []);
-            if (Mine.KeepsUnnamed)
-                Scope.See(Mine.Unnamed, _unnamed.IsPlain, bind);
+
+            session.FollowedState?.Ran(facts, bind, isBound: true);
+            Run(server, facts.Mentions);
+            See(facts, bind);
         }
 
         EnsureUnnamed(server);
@@ -477,24 +485,23 @@ internal sealed class StatementRelay(ClientSession session)
     }
 
     /// <summary>The names in a query's text, if the server may need to know one of them.</summary>
-    internal Mention[] Mentioned(ServerConnection server, ReadOnlySpan<byte> sql)
+    internal Mention[] Mentioned(ServerConnection server, in TextFacts facts)
     {
         if ((Mine.Count == 0 && Loans is not { IsOpen: true } && !server.Replies.IsBusy) || server.Replies.IsBatchOpen)
             return [];
         MakeLoans();
-        return Mention.AllIn(sql);
+        return facts.Mentions;
     }
 
     /// <summary>Sends a query that uses the client's names, to a server that owes nothing.</summary>
-    internal void Query(ServerConnection server, Mention[] mentions, ReadOnlySpan<byte> message)
+    internal void Query(ServerConnection server, Mention[] mentions, ReadOnlySpan<byte> message, in TextFacts facts)
     {
         LentNames rewording = new();
         Loans!.Lend(server, mentions, rewording);
         StatementLoans.Sync(server);
         server.Connection!.Write(message);
-        Mine.ForgetUnnamed();
-        Scope.See(message[MessageScanner.HeaderSize..], isPlain: false);
-        var takesAll = Loans.Run(mentions) | SqlText.MayTakeAllStatements(message[MessageScanner.HeaderSize..]);
+        Ran(facts);
+        var takesAll = Loans.Run(mentions) | facts.Has(TextTraits.TakesAll);
         server.Replies.Sent(
             new PendingRequest
             {
@@ -506,7 +513,7 @@ internal sealed class StatementRelay(ClientSession session)
     }
 
     private Mention[] MentionsOf(ReadOnlySpan<byte> name) =>
-        name.IsEmpty ? _unnamed.Mentions ?? [] : Mine.Find(name)?.Statement.Mentions ?? [];
+        name.IsEmpty ? _unnamed.Last.Mentions : Mine.Find(name)?.Statement.Mentions ?? [];
 
     /// <summary>Lends the names that the next message mentions.</summary>
     private void Lend(ServerConnection server, Mention[] mentions)

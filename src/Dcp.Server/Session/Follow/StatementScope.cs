@@ -3,7 +3,6 @@ using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Statements;
-using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
@@ -14,28 +13,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatementScope(ClientSession session)
 {
-    private const string SearchPath = "search_path";
-
-    /// <summary>These settings decide the meaning of "$user" in a search_path.</summary>
-    private static readonly string[] s_users = ["session_authorization", "role"];
-
-    /// <summary>This setting decides the meaning of a comparison with NULL.</summary>
-    private static readonly string[] s_ofAll = ["transform_null_equals"];
-
-    /// <summary>
-    /// These settings decide the meaning of a literal, which PostgreSQL reads when it prepares the statement.
-    /// </summary>
-    private static readonly string[] s_ofLiterals =
-    [
-        "TimeZone",
-        "DateStyle",
-        "IntervalStyle",
-        "standard_conforming_strings",
-        "array_nulls",
-        "lc_monetary",
-        "xmloption",
-    ];
-
     private static readonly SearchValues<byte> s_literal = SearchValues.Create("'$"u8);
 
     /// <summary>
@@ -93,16 +70,19 @@ internal sealed class StatementScope(ClientSession session)
         && Of(statement.Body) != statement.Scope;
 
     /// <summary>Notes a text that the client runs.</summary>
-    /// <param name="isPlain">As <see cref="StateScan.IsPlain"/>.</param>
     /// <param name="bind">The body of the Bind with its parameters; empty if there is none.</param>
-    internal void See(ReadOnlySpan<byte> sql, bool isPlain, ReadOnlySpan<byte> bind = default)
+    internal void See(in TextFacts facts, ReadOnlySpan<byte> bind = default)
     {
-        if (isPlain && !HasLocal)
-            return;
-        List<LocalChange> changes = [];
-        LocalChanges.Read(sql, changes);
-        foreach (var change in changes)
-            Apply(change, bind);
+        foreach (var step in facts.Steps)
+        {
+            if (step.Kind == StepKind.End)
+                TransactionOver();
+            else if (step.Kind is StepKind.Set or StepKind.Reset && step.IsLocal.TruthIn(bind) != false)
+                SetLocal(step, bind);
+            // It is unknown whether the earlier settings still hold.
+            else if (step.Kind is StepKind.Begin or StepKind.Rewind && HasLocal)
+                _unknown = ++_lastUnknown;
+        }
     }
 
     /// <summary>
@@ -117,65 +97,30 @@ internal sealed class StatementScope(ClientSession session)
         _madeOf = null;
     }
 
-    private void Apply(in LocalChange change, ReadOnlySpan<byte> bind)
+    private void SetLocal(in SessionStep step, ReadOnlySpan<byte> bind)
     {
-        switch (change.Kind)
-        {
-            case LocalChangeKind.End:
-                TransactionOver();
-                break;
-            case LocalChangeKind.Set when TextOf(change.Name, bind) is { } name:
-                if (!IsOfInterest(name))
-                    break;
-                if (TextOf(change.Value, bind) is { } value)
-                    _local = _local.With(name, value);
-                else
-                    _unknown = ++_lastUnknown;
-                _madeOf = null;
-                break;
-            case LocalChangeKind.Set:
-                _unknown = ++_lastUnknown;
-                break;
-            default:
-                // It is unknown whether the earlier settings still hold.
-                if (HasLocal)
-                    _unknown = ++_lastUnknown;
-                break;
-        }
+        var rules = session.Parameters.Rules;
+        var name = step.Name.TextIn(bind, rules);
+        if (name is not null && !SettingNames.Rescopes(name))
+            return;
+
+        if (name is not null && !step.IsUncertain && step.Value.TextIn(bind, rules) is { } value)
+            _local = _local.With(name, value);
+        else
+            _unknown = ++_lastUnknown;
+
+        _madeOf = null;
     }
-
-    private static string? TextOf(LocalValue value, ReadOnlySpan<byte> bind)
-    {
-        if (value.Parameter == 0 || !BindMessage.TryParse(bind, out var message))
-            return value.Text;
-        var number = 0;
-        foreach (var given in message.Parameters)
-        {
-            if (++number == value.Parameter)
-                return given.IsNull ? null : Encoding.UTF8.GetString(given.Bytes);
-        }
-
-        return null;
-    }
-
-    private static bool IsOfInterest(string name) =>
-        Is(name, SearchPath)
-        || Is(name, "client_encoding")
-        || Array.Exists(s_users, other => Is(name, other))
-        || Array.Exists(s_ofAll, other => Is(name, other))
-        || Array.Exists(s_ofLiterals, other => Is(name, other));
-
-    private static bool Is(string name, string other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
 
     private void Make()
     {
         _madeOf = session.Parameters;
-        _names = Value(SearchPath);
+        _names = Value(SettingNames.SearchPath);
         // Without a value of its own the client has the database's search_path, which usually contains "$user".
         if (_names?.Contains("$user", StringComparison.Ordinal) != false)
-            _names = Join(_names, s_users);
-        _names = Join(_names, s_ofAll);
-        _literals = Join(_names, s_ofLiterals);
+            _names = Join(_names, SettingNames.OfUsers);
+        _names = Join(_names, SettingNames.OfNulls);
+        _literals = Join(_names, SettingNames.OfLiterals);
     }
 
     private string? Join(string? text, string[] names)

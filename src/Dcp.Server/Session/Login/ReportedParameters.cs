@@ -39,6 +39,48 @@ internal static class ReportedParameters
         ReportSuperuser(session, superuser);
     }
 
+    /// <summary>The same for a client without a server, whose role has not changed.</summary>
+    internal static void Take(ClientSession session, ParameterValues values)
+    {
+        if (ReferenceEquals(values, session.Parameters))
+            return;
+
+        var reported = session.Pool!.Welcome;
+        foreach (var (name, value) in values.Items)
+        {
+            if (session.Parameters[name] == value)
+                continue;
+
+            foreach (var (spelled, _) in reported)
+            {
+                if (Sql.SettingNames.Is(name, spelled))
+                    BackendMessages.WriteParameterStatus(session.Connection, spelled, value);
+            }
+        }
+
+        session.Parameters = values;
+    }
+
+    /// <summary>
+    /// Sends the client the parameters that its own request has changed. The server has reported them together with
+    /// those of a <see cref="Prelude"/>.
+    /// </summary>
+    internal static void Reconcile(ClientSession session, ServerConnection server)
+    {
+        var values = session.Parameters;
+        if (values.Matches(server.Parameters))
+        {
+            server.Parameters = values;
+        }
+        else
+        {
+            foreach (var (name, value) in server.Parameters.Items)
+                values = server.IsReported(name) ? values.With(name, value) : values;
+        }
+
+        Take(session, server, values, server.Superuser);
+    }
+
     /// <summary>
     /// Tells a client that was on a standby, and now has a server of a primary, with its next answer, as PostgreSQL
     /// reports a promotion.

@@ -15,8 +15,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class SignedIdentity
 {
-    private static readonly Task<ErrorFields?> s_nothing = Task.FromResult<ErrorFields?>(null);
-
     private readonly IdentityConfig _config;
     private readonly string _question;
     private readonly byte[]? _name;
@@ -52,14 +50,13 @@ internal sealed class SignedIdentity
         return session.Fail(SqlState.ProtocolViolation, $"unsupported startup parameter: {setting}");
     }
 
-    /// <summary>
-    /// Sends the client's name to a server that was just linked to it, if the entry wants that. Null: success.
-    /// </summary>
-    internal static Task<ErrorFields?> SendAsync(ClientSession session, ServerConnection server)
+    /// <summary>The name that a server needs when it is linked to this client; null if the entry wants none.</summary>
+    internal static SignedIdentity? Of(ClientSession session, ServerConnection server)
     {
         var config = server.Pool.Database.Config.Identity;
         if (config.Setting is null)
-            return s_nothing;
+            return null;
+
         // A reload may have changed the entry since the login.
         if (!ReferenceEquals(session.Identity.Signed?._config, config))
         {
@@ -67,7 +64,16 @@ internal sealed class SignedIdentity
             session.Identity = session.Identity with { Signed = signed };
         }
 
-        return session.Identity.Signed!.SendAsync(server);
+        return session.Identity.Signed;
+    }
+
+    /// <summary>Writes the statement that sets the name, without a Sync.</summary>
+    internal void Write(ServerConnection server)
+    {
+        var output = server.Connection!;
+        FrontendMessages.WriteParse(output, "", _question);
+        FrontendMessages.WriteBind(output, "", "", [], [Encoding.ASCII.GetBytes(ValueFor(server.ProcessId))], []);
+        FrontendMessages.WriteExecute(output, ""u8);
     }
 
     /// <summary>The value of the setting for a server's process; empty without a name.</summary>
@@ -89,7 +95,8 @@ internal sealed class SignedIdentity
             _ => identity.User,
         };
 
-    private async Task<ErrorFields?> SendAsync(ServerConnection server)
+    /// <summary>Sets the name in a round trip of its own. Returns the error; null after a success.</summary>
+    internal async Task<ErrorFields?> SendAsync(ServerConnection server)
     {
         var answer = await ServerQuery.AskAsync(server, _question, ValueFor(server.ProcessId));
         server.Statements.ForgetUnnamed();

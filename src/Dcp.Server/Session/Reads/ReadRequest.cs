@@ -146,13 +146,19 @@ internal ref struct ReadRequest
 
         if (_isSerializable)
             return ReadPlace.Transaction;
+        // If the client declares that it only reads, the standby enforces that. But a lock there excludes no other
+        // client.
+        var facts = _session.Gears.Read(sql);
         if (_settings.IsReadOnly || wanted == true)
-            return IsHarmless(sql) ? ReadPlace.Standby : ReadPlace.Function;
-        if (_config.Mode != ReadsMode.Statement || !(isSelect || ReadScan.MayRead(sql)))
+            return facts.IsPlain && !facts.Has(TextTraits.Advisory) ? ReadPlace.Standby : ReadPlace.Function;
+
+        if (_config.Mode != ReadsMode.Statement || !(isSelect || facts.Has(TextTraits.Query)))
             return ReadPlace.Write;
-        if (!IsRead(sql))
+
+        if (!facts.IsRead)
             return ReadPlace.Function;
-        return _route.Reads.Writers.Refused.Has(sql) ? ReadPlace.Refused : ReadPlace.Standby;
+
+        return _route.Reads.Refused.Has(sql) ? ReadPlace.Refused : ReadPlace.Standby;
     }
 
     /// <summary>
@@ -173,21 +179,5 @@ internal ref struct ReadRequest
             return ReadPlace.Standby;
         _undeclared = isAlone ? start : null;
         return ReadPlace.Transaction;
-    }
-
-    private readonly bool IsRead(ReadOnlySpan<byte> sql) =>
-        ReadScan.IsRead(sql, _route.Reads.Writers.Names)
-        && _session.Pool!.Database.Effects.Names.EffectsOf(sql, isPlain: true) == StateEffects.None;
-
-    /// <summary>
-    /// The client declares that it only reads, which the standby enforces. The statement leaves nothing in its session,
-    /// and takes no lock, which would not exclude other clients there.
-    /// </summary>
-    private readonly bool IsHarmless(ReadOnlySpan<byte> sql)
-    {
-        var names = _session.Pool!.Database.Effects.Names;
-        return StateScan.IsPlain(sql, names)
-            && !StateScan.NamesAdvisoryLock(sql)
-            && names.EffectsOf(sql, isPlain: true) == StateEffects.None;
     }
 }

@@ -148,7 +148,7 @@ internal sealed class ReadRoute
     /// about each request.
     /// </summary>
     /// <param name="input">The client's input, beginning with the request.</param>
-    /// <param name="isPlain">The request is a query with a plain text (<see cref="Gearbox.IsPlain"/>).</param>
+    /// <param name="isPlain">The request is a query with a plain text and no advisory lock.</param>
     /// <param name="isAlone">No earlier message waits to be sent.</param>
     internal bool Wants(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain, bool isAlone)
     {
@@ -178,15 +178,13 @@ internal sealed class ReadRoute
         var isQuery = input[0] == (byte)FrontendCode.Query;
         // The first text of a transaction was searched when its place was chosen.
         var isWithin = !server.Replies.IsInSync;
-        if (isQuery && (!isPlain || (isWithin && MayRefuse(ReadRequest.TextOf(_session, input)))))
+        if (isQuery && (!isPlain || (isWithin && PositionRequest.Is(ReadRequest.TextOf(_session, input)))))
             return false;
         var rerun = _session.MakeRerun();
         if (!rerun.BeginRead(server))
             return false;
         _relayed = rerun;
         return true;
-
-        static bool MayRefuse(ReadOnlySpan<byte> sql) => StateScan.NamesAdvisoryLock(sql) || PositionRequest.Is(sql);
     }
 
     /// <summary>The relay has sent a request to a standby, whose answer it must <see cref="Hold"/>.</summary>
@@ -251,15 +249,14 @@ internal sealed class ReadRoute
     /// transaction that a standby would run although it must not. Null for all others. Also applies to statements on
     /// the primary.
     /// </summary>
-    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql)
+    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql, in TextFacts facts)
     {
         if (server.Replies.Status == TransactionStatus.Failed)
             return null;
         if ((ReadSettings.RefusalOf(sql) ?? PositionRequest.RefusalOf(server, sql)) is { } refusal)
             return refusal;
-        var locks = StateScan.NamesAdvisoryLock(sql);
-        var effects = _session.FollowedState?.EffectsOf(sql, whole: true) ?? StateEffects.None;
-        if (!locks && (effects & StateEffects.Cursors) == 0)
+        var locks = facts.Has(TextTraits.Advisory);
+        if (!locks && (facts.Effects & StateEffects.Cursors) == 0)
             return null;
         UsePrimary();
         if (!IsOnStandby)

@@ -44,7 +44,7 @@ internal static class StandbyRead
         var reads = session.Reads!;
         var why = WhyOf(error)!.Value;
         if (why == ReadPlace.Refused)
-            reads.Reads.Writers.Refused.Add(ReadRequest.TextOf(session, request));
+            reads.Reads.Refused.Add(ReadRequest.TextOf(session, request));
         reads.SendToPrimary(why);
     }
 

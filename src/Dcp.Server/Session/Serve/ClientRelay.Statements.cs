@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Dcp.Net;
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Server.Statements;
 using Dcp.Wire;
 
@@ -25,8 +24,7 @@ internal partial struct ClientRelay
         AsAnyOther,
     }
 
-    private static bool IsAboutStatements(byte type, Gearbox? gears) =>
-        type == (byte)FrontendCode.Query ? gears is not { IsPlain: true } : StatementHead.IsIn(type);
+    private static bool IsAboutStatements(byte type) => type == (byte)FrontendCode.Query || StatementHead.IsIn(type);
 
     /// <summary>Handles a message for which <see cref="IsAboutStatements"/> is true.</summary>
     private Taken Take(
@@ -48,7 +46,7 @@ internal partial struct ClientRelay
         if (length < 4 || length > maxLength)
             return Taken.AsAnyOther;
         if (isQuery)
-            return TakeDeallocation(server, statements, input, length, ref sent, ref at, out step);
+            return TakeDeallocation(server, statements, gears!, input, length, ref sent, ref at, out step);
         var type = (FrontendCode)rest[0];
         var whole = length < rest.Length;
         var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
@@ -65,7 +63,7 @@ internal partial struct ClientRelay
         var isOdd = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
         if (head.IsPortal || isOdd || server is { Replies.IsIgnoring: true })
             return Taken.AsAnyOther;
-        if (type == FrontendCode.Parse && !whole && LongParse.Takes(head.Name, length, hasServer: server is not null))
+        if (type == FrontendCode.Parse && !whole && LongText.Takes(head.Name, length, hasServer: server is not null))
             return TakeLong(server, input, body, length, ref sent, ref at, out step);
         step = RelayStep.NeedServer;
         if (server is null)
@@ -73,7 +71,10 @@ internal partial struct ClientRelay
         step = RelayStep.NeedInput;
         var afterName = body[head.NameEnd..];
         sent = Forward(input[sent..at], server, at);
-        if (type == FrontendCode.Parse && statements.RefusalOf(server, afterName) is { } refusal)
+        if (
+            type == FrontendCode.Parse
+            && statements.RefusalOf(server, afterName, gears!.InFront(whole ? afterName : default)) is { } refusal
+        )
         {
             RefusedRequest.SendParse(server, refusal);
             return PassOver(rest, whole, length, ref sent, ref at);
@@ -119,7 +120,7 @@ internal partial struct ClientRelay
         if (length > StatementLimits.Longest)
             return Refuse(StatementLimits.TooLong, out step);
         Forward(input[sent..at], server, at);
-        _long = new LongParse(length - 4);
+        _long = new LongText(length - 4);
         _long.Add(body);
         sent = at = input.Length;
         return Taken.Whole;
@@ -129,6 +130,7 @@ internal partial struct ClientRelay
     private Taken TakeDeallocation(
         ServerConnection? server,
         StatementRelay statements,
+        Gearbox gears,
         ReadOnlySpan<byte> input,
         int length,
         ref int sent,
@@ -141,7 +143,7 @@ internal partial struct ClientRelay
         if (server is null || length >= rest.Length || server.Replies.IsIgnoring)
             return Taken.AsAnyOther;
         var sql = rest[MessageScanner.HeaderSize..(length + 1)];
-        if (!SqlText.Deallocates(sql) || !Deallocation.TryRead(sql, out var name))
+        if (gears.InFront(sql).Details?.Deallocates is not { } name)
             return Taken.AsAnyOther;
         sent = Forward(input[sent..at], server, at);
         if (statements.DependsOnAnswers(server, FrontendCode.Close, name, default))
@@ -189,8 +191,7 @@ internal partial struct ClientRelay
         var whole = length < rest.Length;
         var type = (FrontendCode)rest[0];
         var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
-        var isPlain = type == FrontendCode.Parse && whole && Gearbox.IsPlainParse(gears, body[head.NameEnd..]);
-        gears?.Prepares(type, body, isPlain);
+        gears!.Prepares(type, body);
         var drops = false;
         ReadOnlySpan<byte> name = default;
         switch (type)
@@ -200,7 +201,7 @@ internal partial struct ClientRelay
                 drops = true;
                 break;
             case FrontendCode.Parse:
-                drops = statements.ParseUnnamed(server, body[head.NameEnd..], whole, isPlain);
+                drops = statements.ParseUnnamed(server, body[head.NameEnd..], whole, gears.InFront(default));
                 break;
             case FrontendCode.Close:
                 drops = !statements.Close(server, head.Name);

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Statements;
 using Dcp.Wire;
 
@@ -36,7 +37,7 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
     private bool _hasBegun;
 
     /// <summary>The part of a Parse that has arrived, if the Parse is longer than the input holds.</summary>
-    private LongParse? _long;
+    private LongText? _long;
 
     /// <summary>The client's error, after <see cref="RelayStep.Violation"/>.</summary>
     internal string? Violation { get; private set; }
@@ -53,6 +54,8 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
 
     /// <summary>Maximum length of a query, as in its header; 0 if queries are refused.</summary>
     internal readonly int LongestQuery => refusesQueries ? 0 : maxLength;
+
+    internal readonly int Longest => maxLength;
 
     /// <summary>Frees the memory of a partly collected message.</summary>
     internal readonly void Free() => _long?.Free();
@@ -131,7 +134,7 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                     : GearOf(server, gears, input[at..], isAlone: at == 0);
                 if (result != RelayStep.NeedInput || gears is { NeedsMore: true })
                     break;
-                if (statements is not null && IsAboutStatements(input[at], gears))
+                if (statements is not null && IsAboutStatements(input[at]))
                 {
                     var taken = Take(server, statements, gears, input, ref sent, ref at, out result);
                     if (taken == Taken.Not || result != RelayStep.NeedInput)
@@ -241,6 +244,9 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                     server!.Connection!.Write(_scanner.Header);
                 return step;
             default:
+                if (_forwarding)
+                    gears?.PassesPart(input.Slice(at, taken));
+
                 at += taken;
                 if (!_forwarding)
                     sent = at;
@@ -322,29 +328,24 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
             return needsNone ? Drop((FrontendCode)type) : RelayStep.NeedServer;
         }
 
-        gears?.Passes(request, body, isFollowed: statements is not null);
-        if (gears is not { IsPlain: true } && (request == Request.Query || statements is null))
+        gears?.Passes(request, body, _scanner.BodyLength, isFollowed: statements is not null);
+        var facts = request == Request.Query && !body.IsEmpty && gears is not null ? gears.InFront(body) : default;
+        if (!facts.IsPlain && (request == Request.Query || statements is null))
             DatabaseCommand.See(server, request, body);
-        Note(request, body, server, statements, gears);
+        Note(request, facts, server, statements);
         return RelayStep.NeedInput;
     }
 
     /// <summary>Notes the server's reply for the request, and its possible effect on prepared statements.</summary>
-    private static void Note(
-        Request request,
-        ReadOnlySpan<byte> body,
-        ServerConnection server,
-        StatementRelay? statements,
-        Gearbox? gears
-    )
+    private static void Note(Request request, in TextFacts facts, ServerConnection server, StatementRelay? statements)
     {
         var takesAll = false;
         if (statements is not null && request is Request.Query or Request.Execute && !server.Replies.IsIgnoring)
         {
             if (request == Request.Query)
             {
-                takesAll = gears is not { IsPlain: true } && SqlText.MayTakeAllStatements(body);
-                statements!.Ran(body, gears is { IsPlain: true });
+                takesAll = facts.Has(TextTraits.TakesAll);
+                statements.Ran(facts);
             }
             else if (statements!.BoundDeallocates is { } named)
             {

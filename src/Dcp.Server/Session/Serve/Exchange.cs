@@ -26,6 +26,9 @@ internal static class Exchange
         var lease = session.Lease;
         var server = lease.Server!;
         var values = session.StartupValues;
+        if (lease.Prelude is not null && HasOwnSteps(session, server))
+            return await Prepare.RunAsync(session) ? RelayStep.Exchange : RelayStep.Over;
+
         if (values?.CanGive(server) == true)
             return await values.GiveAgainAsync(session) ? RelayStep.Exchange : RelayStep.Over;
 
@@ -50,6 +53,7 @@ internal static class Exchange
             var rerun = session.MakeRerun().Begin(server) ? session.Rerun : null;
             await using var named = session.Gears.NamesClients ? await NamedClients.BeginAsync(session) : null;
             var before = session.Connection.Input.Length;
+            lease.Prelude?.Send(server);
             session.ToServer.BeginExchange(isSent: Rewriting.Send(session, server));
             rerun?.Took(before - session.Connection.Input.Length);
             step = await RelayAsync(session, server, rerun);
@@ -70,6 +74,14 @@ internal static class Exchange
         session.Connection.Flush();
         return end;
     }
+
+    /// <summary>
+    /// dcp sends statements of its own for the request in front, which need the client's settings too.
+    /// </summary>
+    private static bool HasOwnSteps(ClientSession session, ServerConnection server) =>
+        session.Gears is { RecallsNumber: true } or { ListsStatements: true } or { NamesClients: true }
+        || session.StartupValues is { AreLost: true }
+        || Rewriting.MayChange(session, server);
 
     /// <summary>
     /// Sets startup parameters again that a RESET has removed, and tells the client of changed parameters. If the lease
@@ -108,7 +120,22 @@ internal static class Exchange
             if (Relay.ToServer(session, isExchange: true) == RelayStep.Over)
                 return RelayStep.Over;
             rerun?.Took(before - session.Connection.Input.Length);
-            var verdict = rerun?.Look(server) ?? Rerun.Verdict.Pass;
+            // The answer to a Sync that asks for a sign of life comes before those of the prelude.
+            var verdict = rerun?.LookForLife(server) ?? Rerun.Verdict.Pass;
+            if (verdict == Rerun.Verdict.Pass && session.Lease.Prelude is { } prelude)
+            {
+                if (prelude.Receive(server) is not { } unfinished)
+                    continue;
+
+                if (unfinished == RelayStep.NeedServer)
+                    return unfinished;
+
+                verdict = Rerun.Verdict.Wait;
+            }
+
+            if (verdict == Rerun.Verdict.Pass)
+                verdict = rerun?.Look(server) ?? verdict;
+
             if (verdict == Rerun.Verdict.Again)
                 return await rerun!.RunAsync(server);
             if (verdict == Rerun.Verdict.Pass)

@@ -30,6 +30,10 @@ internal sealed class Lease(ClientSession session)
     private long _queryAskedAt;
     private bool _hasRested;
     private bool _runs;
+    private Prelude? _prelude;
+
+    /// <summary>The place of the client's latest numbers from sequences.</summary>
+    internal SequenceMemory Sequences;
 
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
@@ -69,6 +73,14 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal bool IsPlain { get; set; }
 
+    /// <summary>
+    /// The statements in front of the lease's first request, until they are answered; otherwise null.
+    /// </summary>
+    internal Prelude? Prelude { get; set; }
+
+    /// <summary>The question that was sent behind the present request; null if there is none.</summary>
+    internal Question? AskedAhead { get; set; }
+
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementWatch? Watch { get; set; }
 
@@ -82,8 +94,14 @@ internal sealed class Lease(ClientSession session)
         Server = server;
         StartedAt = session.Reactor.Now;
         server.Owner = session.Signal;
+        if (server.SequencesOf == session.Id)
+            Sequences.Link(server);
+
         server.Link(session.Id, session.RequestedAt);
     }
+
+    /// <summary>Lets the lease's first request bring the client's settings to the server.</summary>
+    internal void NeedsPrelude() => Prelude = _prelude ??= new Prelude(session);
 
     /// <summary>
     /// Begins a lease with a server from the pool, not with one that came with the client from another process.
@@ -114,7 +132,14 @@ internal sealed class Lease(ClientSession session)
         // data of a failed COPY.
         var isHalf = session.ToServer.IsMidMessage;
         if (isHalf)
+        {
             session.ToServer.DropRest();
+            session.Gears.Free();
+        }
+
+        if (AskedAhead is not null)
+            EndEscorts(server);
+
         if (server.Startup is not null)
             Discard("client left");
         else if (isHalf || !server.IsUsable || session.Rerun is { AwaitsLife: true })
@@ -205,6 +230,10 @@ internal sealed class Lease(ClientSession session)
     private ServerConnection End()
     {
         var server = Server!;
+        if (Prelude is not null || AskedAhead is not null)
+            EndEscorts(server);
+
+        session.FollowedState?.EndChanges();
         Server = null;
         AwaitsNotification = IsInExchange = IsUnused = IsPlain = _runs = false;
         session.ToClient.CollectEvents();
@@ -214,9 +243,27 @@ internal sealed class Lease(ClientSession session)
         return server;
     }
 
+    /// <summary>Lets the queue of replies expect the answer to a question that is not needed any more.</summary>
+    private void EndEscorts(ServerConnection server)
+    {
+        Prelude?.End();
+        if (AskedAhead is not null)
+            ServerQuery.Expect(server);
+
+        AskedAhead = null;
+    }
+
     private void Pass(ServerConnection server, bool isLeaving)
     {
+        if (session.FollowedState is { HasDrawn: true })
+            Sequences.Drew(server);
+
         var need = session.FollowedState?.EndLease(isLeaving) ?? CleaningNeed.None;
+        if (need == CleaningNeed.Later && server.IsCockroach)
+            need = CleaningNeed.Clean;
+        else if (need == CleaningNeed.Later)
+            server.Dirt |= Dirt.Settings;
+
         if (need == CleaningNeed.Close)
         {
             Discard("its session may hold what only its end takes away");

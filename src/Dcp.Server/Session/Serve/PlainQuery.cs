@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -6,108 +7,267 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The short way, which most requests take: one query in one message that leaves nothing in its session, and an answer
-/// that arrives whole. Both are passed on as they are. If anything is different, nothing has happened here, and
-/// <see cref="Relay"/> does the work, message by message.
+/// The short way, which most requests take: one statement that needs no feature of dcp, as a query or as
+/// <see cref="OneStatement"/>, and an answer that arrives whole. Both are passed on in one piece. If anything is
+/// different, nothing has happened here, and <see cref="Relay"/> does the work, message by message.
 /// </summary>
 internal static class PlainQuery
 {
-    /// <summary>The type and length of ReadyForQuery. Its only other byte is the transaction status.</summary>
-    private static ReadOnlySpan<byte> Ready => [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5];
+    /// <summary>The effects that only matter after the request.</summary>
+    private const StateEffects Afterwards =
+        StateEffects.Leaves & ~StateEffects.Prepares
+        | StateEffects.Unknown
+        | StateEffects.AnySetting
+        | StateEffects.Unsure
+        | StateEffects.Ends
+        | StateEffects.Rescopes;
 
-    /// <summary>The client's input begins with a whole query. It needs a server, whatever it says.</summary>
-    internal static bool IsInFront(ClientSession session) =>
-        LengthIn(session.Connection.Input, session.ToServer.LongestQuery) > 0 && session.ToServer.IsBetweenMessages;
+    /// <summary>The client's input begins with a whole request. It needs a server, whatever it says.</summary>
+    internal static bool IsInFront(ClientSession session)
+    {
+        var input = session.Connection.Input;
+        return session.ToServer.IsBetweenMessages
+            && (
+                !OneStatement.BodyOf(ref input, FrontendCode.Query, session.ToServer.LongestQuery).IsEmpty
+                || OneStatement.TryRead(input, session.ToServer.Longest, out _)
+            );
+    }
 
     /// <summary>
-    /// Sends the client's query to its server, or passes on the answer. Returns the server's state then; null if there
-    /// is anything else to do.
+    /// Sends the client's request to its server, or passes on the answer. Returns the server's state then; null if
+    /// there is anything else to do.
     /// </summary>
     internal static RelayStep? Run(ClientSession session, ServerConnection server)
     {
         if (!session.Lease.IsPlain)
             return TrySend(session, server) ? RelayStep.NeedInput : null;
+
         session.Lease.IsPlain = false;
         if (!TryAnswer(session, server))
             return null;
+
         return server.Replies.Status == TransactionStatus.Idle ? RelayStep.InSync : RelayStep.InTransaction;
     }
 
-    /// <summary>Sends the query if it is plain, and no feature waits for it.</summary>
+    /// <summary>Sends the request if it is all of the input, and no feature waits for it.</summary>
     private static bool TrySend(ClientSession session, ServerConnection server)
     {
         var input = session.Connection.Input;
+        var lease = session.Lease;
         if (
             input.IsEmpty
-            || LengthIn(input, session.ToServer.LongestQuery) != input.Length
             || !session.ToServer.IsBetweenMessages
             || !server.IsQuiet
             || session.Host.IsSuspended
-            || session.Lease.Watch is not null
+            || lease.Watch is not null
             || session.AwaitsRequest
         )
             return false;
-        var sql = input[MessageScanner.HeaderSize..];
-        if (!StateScan.LooksPlain(sql, session.Pool!.Database.Effects.Names, out var calls))
+
+        var isSent =
+            input[0] == (byte)FrontendCode.Query
+                ? TrySendQuery(session, server, input, out var facts)
+                : TrySendBatch(session, server, input, out facts);
+        if (!isSent)
             return false;
-        if (session.Reads is { } reads && reads.Wants(server, input, isPlain: true, isAlone: true))
+
+        if (
+            !facts.IsPlain
+            && server.Replies.Status == TransactionStatus.Idle
+            && session.FollowedState is { MustLook: true }
+        )
+            StateQuery.AskAhead(session, server);
+
+        server.Connection!.Flush();
+        session.Counters.Received += input.Length;
+        lease.Prelude?.Took(input.Length);
+        session.Connection.Consume(input.Length);
+        lease.QueryStarted();
+        lease.IsPlain = true;
+        return true;
+    }
+
+    private static bool TrySendQuery(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> input,
+        out TextFacts facts
+    )
+    {
+        facts = default;
+        var rest = input;
+        var sql = OneStatement.BodyOf(ref rest, FrontendCode.Query, session.ToServer.LongestQuery);
+        if (sql.IsEmpty || !rest.IsEmpty || !Takes(session, server, facts = session.Gears.Read(sql), input))
             return false;
-        session.FollowedState?.SeePlain(sql, calls);
-        session.UsedStatements?.Ran(sql, isPlain: true);
+
+        session.Lease.Prelude?.Send(server);
+        session.FollowedState?.Ran(facts);
+        (facts.IsPlain ? session.UsedStatements : session.FollowedStatements)?.Ran(facts);
         server.Replies.Sent(Request.Query);
         server.Connection!.Write(input);
-        server.Connection.Flush();
-        session.Counters.Received += input.Length;
-        session.Connection.Consume(input.Length);
-        session.Lease.QueryStarted();
-        session.Lease.IsPlain = true;
         return true;
+    }
+
+    private static bool TrySendBatch(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> input,
+        out TextFacts facts
+    )
+    {
+        facts = default;
+        if (
+            session.FollowedStatements is not { } statements
+            || !OneStatement.TryRead(input, session.ToServer.Longest, out var request)
+            || request.Length != input.Length
+            || session.Reads is not null
+        )
+            return false;
+
+        if (!request.Text.IsEmpty)
+            facts = session.Gears.Read(request.Text);
+        else if (
+            !request.Name.IsEmpty
+            && statements.Mine.Find(request.Name) is { } named
+            && statements.IsReady(server, named)
+        )
+            facts = session.Gears.FactsOf(named);
+
+        if (!Takes(session, server, facts, input))
+            return false;
+
+        session.Lease.Prelude?.Send(server);
+        var output = server.Connection!;
+        if (!request.Text.IsEmpty)
+        {
+            statements.ParseUnnamed(server, request.Text, whole: true, facts);
+            statements.Use(server, Request.Bind, default, request.Bind);
+            output.Write(input);
+        }
+        else
+        {
+            var name = statements.Use(server, Request.Bind, request.Name, request.Bind);
+            FrontendMessages.WriteBind(output, ""u8, name, request.Bind[(request.Name.Length + 2)..]);
+            output.Write(input[(MessageScanner.HeaderSize + request.Bind.Length)..]);
+        }
+
+        if (request.Describes)
+            server.Replies.Sent(Request.Describe);
+
+        server.Replies.Sent(Request.Execute);
+        server.Replies.Sent(Request.Sync);
+        session.FollowedState?.Executed(isUnnamed: true);
+        return true;
+    }
+
+    /// <summary>No feature has to see a request with these facts before it is sent.</summary>
+    private static bool Takes(
+        ClientSession session,
+        ServerConnection server,
+        in TextFacts facts,
+        ReadOnlySpan<byte> input
+    )
+    {
+        if (session.Reads is { } reads)
+            return facts.IsPlain
+                && !facts.Has(TextTraits.Advisory)
+                && !reads.Wants(server, input, isPlain: true, isAlone: true);
+
+        return facts.IsPlain
+            || (
+                facts.Has(TextTraits.Data | TextTraits.Routine)
+                && !facts.Has(TextTraits.Signals | TextTraits.TakesAll)
+                && (facts.All & ~Afterwards) == 0
+                && session.FollowedState is not { Mode: TransactionState.Refuse }
+            );
     }
 
     /// <summary>Passes on the answer if it is complete, and contains nothing but rows and their number.</summary>
     private static bool TryAnswer(ClientSession session, ServerConnection server)
     {
-        var answer = server.Connection!.Input;
-        if (!IsOrdinary(answer) || session.Connection.IsCongested || session.Host.IsSuspended)
+        var input = server.Connection!.Input;
+        var length = LengthOfOrdinary(input, server.Replies.First, server.Replies.Count);
+        if (
+            length == 0
+            || (length != input.Length && session.Lease.AskedAhead is null)
+            || server.OwesReports
+            || session.Connection.IsCongested
+            || session.Host.IsSuspended
+        )
             return false;
-        var status = (TransactionStatus)answer[^1];
-        session.Connection.Write(answer);
+
+        var status = (TransactionStatus)input[length - 1];
+        session.Connection.Write(input[..length]);
         session.Connection.Flush();
-        session.Counters.Sent += answer.Length;
-        server.Connection.Consume(answer.Length);
-        server.Replies.QueryDone(status);
+        session.Counters.Sent += length;
+        server.Connection.Consume(length);
+        if (server.Replies.First == Request.Query)
+            server.Replies.QueryDone(status);
+        else
+            server.Replies.BatchDone(status);
+
         session.Lease.Answered(queries: 1, transactions: status == TransactionStatus.Idle ? 1 : 0);
         return true;
     }
 
-    /// <summary>Length of the query at the beginning of the input; 0 if there is none, or only part of one.</summary>
-    private static int LengthIn(ReadOnlySpan<byte> input, int longest) =>
-        input is [(byte)FrontendCode.Query, _, _, _, _, ..]
-        && BinaryPrimitives.ReadInt32BigEndian(input[1..]) is >= 4 and var length
-        && length < input.Length
-        && length <= longest
-            ? length + 1
-            : 0;
-
-    private static bool IsOrdinary(ReadOnlySpan<byte> answer)
+    /// <summary>The length of an ordinary answer at the beginning of a server's input; 0 if there is none.</summary>
+    /// <param name="first">The first of the requests that the server owes a reply for.</param>
+    /// <param name="count">The number of these requests.</param>
+    private static int LengthOfOrdinary(ReadOnlySpan<byte> input, Request first, int count)
     {
-        var end = answer.Length - Ready.Length - 1;
-        if (end <= 0 || !answer[end..].StartsWith(Ready) || answer[^1] is not ((byte)'I' or (byte)'T'))
-            return false;
-        for (var at = 0; end - at > MessageScanner.HeaderSize; )
+        ReadOnlySpan<byte> confirmations =
+        [
+            (byte)BackendCode.ParseComplete,
+            0,
+            0,
+            0,
+            4,
+            (byte)BackendCode.BindComplete,
+            0,
+            0,
+            0,
+            4,
+        ];
+        ReadOnlySpan<byte> ready = [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5];
+        var (at, describes) = (0, false);
+        if (first != Request.Query)
         {
-            var length = BinaryPrimitives.ReadInt32BigEndian(answer[(at + 1)..]);
-            if (length < 4 || length >= end - at)
-                return false;
-            var next = at + length + 1;
-            var code = (BackendCode)answer[at];
-            if (code == BackendCode.CommandComplete)
-                return next == end && CommandTag.CountsRows(answer[(at + MessageScanner.HeaderSize)..next]);
-            if (code is not (BackendCode.RowDescription or BackendCode.DataRow))
-                return false;
-            at = next;
+            // Execute and Sync follow them.
+            at = first == Request.Parse ? confirmations.Length : confirmations.Length / 2;
+            describes = count - (at / MessageScanner.HeaderSize) > 2;
+            if (!input.StartsWith(confirmations[^at..]))
+                return 0;
         }
 
-        return false;
+        while (input.Length - at > MessageScanner.HeaderSize)
+        {
+            var length = BinaryPrimitives.ReadInt32BigEndian(input[(at + 1)..]);
+            if (length < 4 || length >= input.Length - at)
+                return 0;
+
+            var (code, next) = ((BackendCode)input[at], at + length + 1);
+            if (describes ? code is not (BackendCode.RowDescription or BackendCode.NoData) : code == BackendCode.NoData)
+                return 0;
+
+            if (code == BackendCode.CommandComplete)
+            {
+                var isOver =
+                    input[next..].StartsWith(ready) && input[(next + ready.Length)..] is [(byte)'I' or (byte)'T', ..];
+                return isOver && CommandTag.SaysNothing(input[(at + MessageScanner.HeaderSize)..next])
+                    ? next + ready.Length + 1
+                    : 0;
+            }
+
+            if (
+                !describes
+                && code != BackendCode.DataRow
+                && (code != BackendCode.RowDescription || first != Request.Query)
+            )
+                return 0;
+
+            (at, describes) = (next, false);
+        }
+
+        return 0;
     }
 }

@@ -6,8 +6,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Gives a newly linked server the state of its client's session: settings and role, statements prepared by SQL, and
-/// channels. The client's request waits meanwhile, because otherwise it could run with the wrong settings. Needed only
-/// if client and server differ.
+/// channels. The client's request waits meanwhile, because otherwise it could run with the wrong settings. This takes a
+/// round trip, so it is only for the cases that a <see cref="Prelude"/> cannot handle.
 /// </summary>
 internal static class Prepare
 {
@@ -17,7 +17,7 @@ internal static class Prepare
     /// </summary>
     internal static bool IsDone(ClientSession session, ServerConnection server)
     {
-        if (server.Pool.Database.SignsIdentity || session.IsBetweenHosts)
+        if (server.Dirt != Dirt.None || server.Pool.Database.SignsIdentity || session.IsBetweenHosts)
             return false;
         if (session.StartupValues?.IsHidden(server, session.Parameters) == true)
             return false;
@@ -45,9 +45,14 @@ internal static class Prepare
     /// </summary>
     internal static async Task<bool> RunAsync(ClientSession session)
     {
+        var server = session.Lease.Server!;
+        session.Lease.Prelude?.End();
+        if (server.Dirt != Dirt.None && await CleanAsync(session, server) is { } isAlive)
+            return isAlive;
+
         if (session.Moving is { } move)
             return await move.ArriveAsync(session);
-        var server = session.Lease.Server!;
+
         server.Notified = session.KeepsServer ? Listening.Reader(session, isNew: false) : null;
         var wanted = session.Parameters;
         // A value that the client has set to the database's default must look as if it had been set, whichever client
@@ -57,7 +62,10 @@ internal static class Prepare
             : server.Parameters;
         var changes = wanted.ChangesFrom(present);
         var error = changes.Length > 0 ? await ServerQuery.RunAsync(server, changes) : null;
-        error ??= await SignedIdentity.SendAsync(session, server);
+        session.Counters.Restores += changes.Length > 0 ? 1 : 0;
+        if (error is null && SignedIdentity.Of(session, server) is { } identity)
+            error = await identity.SendAsync(server);
+
         if (error is not null || !server.IsQuiet)
             return GiveUp(session, server, error);
         session.Lease.Lost = 0;
@@ -94,6 +102,23 @@ internal static class Prepare
         ReferenceEquals(session.Channels, server.Channels)
         || session.Channels.Matches(server.Channels)
         || (session.FollowedState is { Pins: var holds } && (holds & StateEffects.Listens) != 0);
+
+    /// <summary>Removes the server's dirt. Null if it is clean now; otherwise as <see cref="RunAsync"/>.</summary>
+    private static async Task<bool?> CleanAsync(ClientSession session, ServerConnection server)
+    {
+        var keepsSequences = (server.Dirt & Dirt.Sequences) == 0;
+        if (await Cleaning.RunAsync(server, keepsSequences) is not { } error)
+        {
+            server.Link(session.Id, session.RequestedAt);
+            return null;
+        }
+
+        if (session.Waiter.InLogin || ++session.Lease.Lost >= Lease.MostLost)
+            return session.Lease.Break("session could not be cleaned", error);
+
+        Serve.LeaveServer(session, $"session could not be cleaned: {error.Message}");
+        return true;
+    }
 
     /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
     private static bool GiveUp(ClientSession session, ServerConnection server, ErrorFields? error)

@@ -17,6 +17,11 @@ internal static class Relay
         // During SUSPEND, a message that has begun is still sent to its end.
         if (server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages))
             return RelayStep.NeedInput;
+        // If the prelude fails, the database would run what follows the request's Sync. A question behind the request
+        // is answered before the next one is sent.
+        if (session.Lease is { Prelude: { IsSent: true, Taken: > 0 } } or { AskedAhead: not null })
+            return RelayStep.NeedAnswers;
+
         var before = client.Input.Length;
         var wasBusy = server.Replies.IsBusy;
         var watch = session.Lease.Watch;
@@ -24,6 +29,15 @@ internal static class Relay
         var step = session.ToServer.Run(client, server, session.FollowedStatements, session.Gears, isExchange);
         session.Counters.Received += before - client.Input.Length;
         watch?.Took(before - client.Input.Length);
+        if (session.Lease.Prelude is { } prelude && before != client.Input.Length)
+        {
+            // Nothing has been flushed, and the error closes the server.
+            if (!prelude.IsSent)
+                throw new InvalidOperationException("A request must not run without its client's settings.");
+
+            prelude.Took(before - client.Input.Length);
+        }
+
         if (!isExchange && before != client.Input.Length)
             session.Recording?.Break();
         server.Connection!.Flush();
@@ -55,7 +69,11 @@ internal static class Relay
         var client = session.Connection;
         var relay = session.ToClient;
         session.Lease.Watch?.Follow(client.IsCongested);
-        if (client.IsCongested || (session.Host.IsSuspended && relay.MayInsert))
+        if (
+            client.IsCongested
+            || (session.Host.IsSuspended && relay.MayInsert)
+            || session.Lease.Prelude is { IsSent: true }
+        )
             return RelayStep.NeedInput;
         var lease = session.Lease;
         var server = lease.Server!;

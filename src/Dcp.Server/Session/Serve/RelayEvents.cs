@@ -24,6 +24,9 @@ internal enum RelayEvents : byte
     /// <summary>Functions, tables or the like were created, changed or dropped.</summary>
     ChangedSchema = 1 << 5,
 
-    /// <summary>As <see cref="ChangedSchema"/>, with a new function or a new way to call one.</summary>
-    MadeFunction = 1 << 6,
+    /// <summary>A transaction block was committed.</summary>
+    Committed = 1 << 6,
+
+    /// <summary>Changes were undone, back to a savepoint or to the beginning of the transaction.</summary>
+    RolledBack = 1 << 7,
 }

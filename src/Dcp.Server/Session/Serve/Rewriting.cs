@@ -16,16 +16,37 @@ internal static class Rewriting
     /// knows about the third case.
     /// </summary>
     /// <param name="sql">A text that is not plain.</param>
-    internal static bool Wants(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql)
-    {
-        if (session.FollowedState is null)
-            return false;
-        return RefusalOf(session, server, sql) is not null || MentionsOf(session, server, sql) is not null;
-    }
+    internal static bool Wants(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> sql,
+        in TextFacts facts
+    ) =>
+        session.FollowedState is not null
+        && (RefusalOf(session, server, sql, facts) is not null || MentionsOf(session, server, facts) is not null);
 
     /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
-    internal static ErrorFields? RefusalOf(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql) =>
-        session.Reads?.RefusalOf(server, sql) ?? session.FollowedState?.RefusalOf(server, sql);
+    internal static ErrorFields? RefusalOf(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> sql,
+        in TextFacts facts
+    ) => session.Reads?.RefusalOf(server, sql, facts) ?? session.FollowedState?.RefusalOf(server, facts);
+
+    /// <summary>The request in front may be sent in a changed form.</summary>
+    internal static bool MayChange(ClientSession session, ServerConnection server)
+    {
+        if (
+            !RetryRequest.TryNext(session.Connection.Input, out var type, out var sql, out _)
+            || type != FrontendCode.Query
+        )
+            return false;
+
+        var facts = session.Gears.InFront(sql);
+        return RefusalOf(session, server, sql, facts) is not null
+            || facts.Mentions.Length > 0
+            || (facts.MayReset && !facts.Has(TextTraits.Answerable));
+    }
 
     /// <summary>
     /// Sends a changed form of the query in front to a server that owes nothing, and removes the query from the
@@ -41,25 +62,27 @@ internal static class Rewriting
             return false;
         var sql = input[MessageScanner.HeaderSize..length];
         var gears = session.Gears;
-        if (RefusalOf(session, server, sql) is { } refusal)
+        var facts = gears.InFront(sql);
+        if (RefusalOf(session, server, sql, facts) is { } refusal)
         {
             RefusedRequest.SendQuery(server, refusal);
         }
-        else if (MentionsOf(session, server, sql) is { } mentions)
+        else if (MentionsOf(session, server, facts) is { } mentions)
         {
-            gears.Passes(Request.Query, sql, isFollowed: true);
-            session.Statements!.Query(server, mentions, input[..length]);
+            gears.Passes(Request.Query, sql, sql.Length, isFollowed: true);
+            session.Statements!.Query(server, mentions, input[..length], facts);
         }
-        else if (session.StartupValues?.Reworded(sql) is { } reworded)
+        else if (session.StartupValues?.Reworded(sql, facts) is { } reworded)
         {
-            gears.Passes(Request.Query, sql, isFollowed: true);
-            session.Statements?.Ran(sql, isPlain: false);
+            gears.Passes(Request.Query, sql, sql.Length, isFollowed: true);
+            session.Statements?.Ran(facts);
+            session.FollowedState?.Ledger?.Doubt();
             FrontendMessages.WriteQuery(server.Connection!, reworded.Sql);
             server.Replies.Sent(
                 new PendingRequest
                 {
                     Request = Request.Query,
-                    TakesAll = SqlText.MayTakeAllStatements(sql),
+                    TakesAll = facts.Has(TextTraits.TakesAll),
                     Rewording = reworded,
                 }
             );
@@ -78,13 +101,16 @@ internal static class Rewriting
     }
 
     /// <summary>The client's names that the text uses; null if the server need not know any of them.</summary>
-    private static Mention[]? MentionsOf(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql)
+    private static Mention[]? MentionsOf(ClientSession session, ServerConnection server, in TextFacts facts)
     {
-        if (session.FollowedState is not { } watch || session.FollowedStatements is not { } statements)
+        if (
+            facts.Mentions.Length == 0
+            || session.FollowedState is null
+            || session.FollowedStatements is not { } statements
+        )
             return null;
-        if ((watch.EffectsOf(sql, whole: true) & Mention.In) == 0)
-            return null;
-        var mentions = statements.Mentioned(server, sql);
+
+        var mentions = statements.Mentioned(server, facts);
         return mentions.Length > 0 && statements.Loans!.Concerns(mentions) ? mentions : null;
     }
 }

@@ -137,6 +137,12 @@ internal static partial class Serve
     {
         if (session.Host.IsSuspended || session.HasNoInput)
             return session.IsOver() ? Next.End : Next.Wait;
+        if (OwnAnswer.TryGive(session))
+        {
+            BecomeIdle(session);
+            return session.IsOver() ? Next.End : Next.Turn;
+        }
+
         if (PlainQuery.IsInFront(session))
             return AskForServer(session);
         switch (session.ToServer.Run(session.Connection, null, session.FollowedStatements, session.Gears))
@@ -190,7 +196,13 @@ internal static partial class Serve
         counters.WaitTime += waited;
         counters.Latencies.Record(LatencyKind.Wait, waited);
         if (session.Moving is not null || !Prepare.IsDone(session, server))
-            return Next.Prepare;
+        {
+            if (!Prelude.Fits(session, server))
+                return Next.Prepare;
+
+            session.Lease.NeedsPrelude();
+        }
+
         if (session.Subscription is not null)
             Listening.Attend(session, server);
         return Next.Turn;
@@ -205,6 +217,9 @@ internal static partial class Serve
             LeaveServer(session, ServerConnection.Crashed);
             return Next.Turn;
         }
+
+        if (session.Lease.Prelude is { IsSent: true } prelude && prelude.Receive(server) is { } unfinished)
+            return After(session, unfinished);
 
         if (server.CloseNeeded is not null && SessionMove.IsDue(session, server) && IsBetweenMessages(session))
             return Next.Move;
@@ -262,6 +277,9 @@ internal static partial class Serve
     private static Next InSync(ClientSession session)
     {
         var server = session.Lease.Server!;
+        if (session.Lease.AskedAhead is not null)
+            return Next.Settle;
+
         if (MustSettle(session))
         {
             if (!server.IsUsable)
@@ -296,7 +314,7 @@ internal static partial class Serve
     /// Runs the steps at the end of a lease. Lent names are removed first, because the question for the session state
     /// would find them. The cleaning comes last, when the server is given back, because it removes that state.
     /// </summary>
-    private static async Task<bool> SettleAsync(ClientSession session)
+    private static async ValueTask<bool> SettleAsync(ClientSession session)
     {
         if (session.Statements?.Loans is { IsOpen: true } loans && !await loans.ReturnAsync())
             return false;

@@ -14,7 +14,7 @@ namespace Dcp.Server.Session;
 /// follows the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
 /// client session; between messages whenever the client has no server.
 /// </summary>
-internal sealed class ServerRelay : IDisposable
+internal sealed class ServerRelay(ClientSession session) : IDisposable
 {
     /// <summary>
     /// Longest message that is read whole, in bytes. The description of a row with 1,600 columns is shorter.
@@ -31,6 +31,9 @@ internal sealed class ServerRelay : IDisposable
     /// </summary>
     private bool _passes;
     private bool _isExchange;
+
+    /// <summary>The present ReadyForQuery has to follow the parameters that the client's request has changed.</summary>
+    private bool _reconciles;
     private StatementRelay? _statements;
 
     /// <summary>The request that the last error answers.</summary>
@@ -283,7 +286,7 @@ internal sealed class ServerRelay : IDisposable
             case BackendCode.ReadyForQuery:
                 return Ready(server, body);
             case BackendCode.ParameterStatus:
-                _news |= RelayEvents.Reported;
+                _news |= server.OwesReports ? RelayEvents.None : RelayEvents.Reported;
                 Follow(server, body, ref parameters);
                 return RelayStep.NeedInput;
             case BackendCode.NotificationResponse when !body.IsEmpty:
@@ -345,6 +348,10 @@ internal sealed class ServerRelay : IDisposable
             _news |= RelayEvents.Reset;
         else if (CommandTag.Sets(tag))
             _news |= RelayEvents.Set;
+        else if (CommandTag.Commits(tag))
+            _news |= RelayEvents.Committed;
+        else if (CommandTag.RollsBack(tag))
+            _news |= RelayEvents.RolledBack;
         // In an exchange, the reset setting is known.
         if (!_isExchange && CommandTag.ResetsSettings(tag))
             server.ForgetUnreported();
@@ -357,8 +364,7 @@ internal sealed class ServerRelay : IDisposable
         if (CommandTag.ChangesSchema(tag))
         {
             _news |= RelayEvents.ChangedSchema;
-            if (CommandTag.MakesFunction(tag))
-                _news |= RelayEvents.MadeFunction;
+
             _hasChangedSchema = true;
         }
 
@@ -397,8 +403,16 @@ internal sealed class ServerRelay : IDisposable
             return;
         }
 
+        if (_reconciles)
+        {
+            _reconciles = false;
+            ReportedParameters.Reconcile(session, server);
+            BackendMessages.WriteReadyForQuery(client, server.Replies.Status);
+        }
+
         if (code != BackendCode.ErrorResponse)
             return;
+
         if (_failed is { Rewording: { } rewording, Request: var request })
         {
             _failed = default;
@@ -441,6 +455,8 @@ internal sealed class ServerRelay : IDisposable
             if (isIdle)
                 Transactions++;
             _passes = !_isExchange || !isLast;
+            if (server.OwesReports)
+                EndReports(server);
         }
 
         if (!isLast)
@@ -450,12 +466,22 @@ internal sealed class ServerRelay : IDisposable
         return isIdle ? RelayStep.InSync : RelayStep.InTransaction;
     }
 
+    /// <summary>Notes the ReadyForQuery by which the server has reported all changes of a prelude.</summary>
+    private void EndReports(ServerConnection server)
+    {
+        server.OwesReports = false;
+        if (!session.Parameters.Matches(server.Parameters))
+            _news |= RelayEvents.Reported;
+
+        (_reconciles, _passes) = (_passes, false);
+    }
+
     /// <summary>
     /// Notes a parameter that the client's own statement has changed. It applies to the client on any server.
     /// </summary>
     private void Follow(ServerConnection server, ReadOnlySpan<byte> body, ref ParameterValues parameters)
     {
-        _passes = !_isExchange;
+        _passes = !_isExchange && !server.OwesReports;
         if (!ParameterStatusMessage.TryParse(body, out var status))
             return;
         var name = Encoding.UTF8.GetString(status.Name);
@@ -466,9 +492,9 @@ internal sealed class ServerRelay : IDisposable
             ReportedSuperuser = value;
         if (_passes && name == TargetRole.Recovery)
             IsReportedStandby = value == "on";
-        if (_isExchange && ParameterValues.IsFact(name))
+        if (!_passes && ParameterValues.IsFact(name))
             (_facts ??= []).Add(new(name, value));
-        if (!_isExchange && !ParameterValues.IsFact(name))
+        if (_passes && !ParameterValues.IsFact(name))
             parameters = isSame ? server.Parameters : parameters.With(name, value);
     }
 }

@@ -7,11 +7,17 @@ internal sealed class StateAnswer
 {
     internal StateAnswer(IEnumerable<string?[]> rows)
     {
+        List<string>? unset = null;
         foreach (var row in rows)
         {
             if (row is [{ Length: 1 } kind, { } name, { } value])
                 Add(kind[0], name, value);
+            else if (row is ["s", { } other, null])
+                (unset ??= []).Add(other);
         }
+
+        foreach (var name in unset ?? [])
+            Settings.Remove(name);
     }
 
     /// <summary>
@@ -31,6 +37,15 @@ internal sealed class StateAnswer
     /// A value is not plain ASCII, so it could not be set again unchanged with another client_encoding.
     /// </summary>
     internal bool HasOtherLetters { get; private set; }
+
+    /// <summary>Notes a value that is known without a question, in place of an earlier one.</summary>
+    internal void Set(string name, string value)
+    {
+        Settings.Remove(name);
+        HasOtherLetters |= !Ascii.IsValid(value) || !Ascii.IsValid(name);
+        if (value.Length > 0 || !SettingNames.IsCustom(name))
+            Settings[name] = value;
+    }
 
     private void Add(char kind, string name, string value)
     {

@@ -11,11 +11,19 @@ internal enum SqlTokenKind : byte
     /// <summary>A name in double quotes. The token's text does not include them.</summary>
     QuotedWord,
 
-    /// <summary>A string constant without escapes. The token's text does not include the quotes.</summary>
+    /// <summary>A name with Unicode escapes (<c>U&amp;"…"</c>), which may be any name.</summary>
+    EscapedWord,
+
+    /// <summary>A string constant that needs no decoding. The token's text does not include the quotes.</summary>
     Text,
 
-    /// <summary>Any other string constant: with escapes, doubled quotes, a prefix, or in dollar quotes.</summary>
+    /// <summary>Any other string constant: with escapes, doubled quotes, a prefix, or in several parts.</summary>
     OtherText,
+
+    Number,
+
+    /// <summary>A dollar sign with a number.</summary>
+    Parameter,
 
     Semicolon,
 

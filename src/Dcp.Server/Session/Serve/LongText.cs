@@ -4,9 +4,10 @@ using Dcp.Server.Statements;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Collects the body of a Parse that is longer than a client's input holds. The buffer grows as data arrives.
+/// Collects the body of a Parse or a Query that is longer than a client's input holds. The buffer grows as data
+/// arrives.
 /// </summary>
-internal sealed class LongParse(int length)
+internal sealed class LongText(int length)
 {
     private const int First = 64 * 1024;
 

@@ -29,43 +29,34 @@ internal static class StateQuestion
         + "'{transaction_deferrable,transaction_isolation,transaction_read_only}'::pg_catalog.text[])";
 
     /// <summary>
-    /// The custom settings that functions name, with their values. Needed until <see cref="SideEffectsQuestion"/> has
-    /// its answer, which lists the names. Without backslashes, which a session may read in another way.
+    /// A module's setting has a name like a custom one, and a value even if the session has not set it. Its row without
+    /// a value says so.
     /// </summary>
-    private const string SetByFunctions =
-        "SELECT 's',m[1],pg_catalog.current_setting(m[1],true) FROM pg_catalog.pg_proc,"
-        + "pg_catalog.regexp_matches(pg_catalog.regexp_replace(pg_catalog.lower(prosrc),'[[:space:]]+',' ','g'),"
-        + "'(?:set_config *[(] *''|set +(?:session +)?)([a-z0-9_]+[.][a-z0-9_.]+)','g') m"
-        + " WHERE pg_proc.oid OPERATOR(pg_catalog.>=) 16384::pg_catalog.oid";
+    private const string OfModules = " OR name OPERATOR(pg_catalog.~~) '%.%'::pg_catalog.text",
+        ValueIfSet =
+            "CASE WHEN source OPERATOR(pg_catalog.=) 'session'::pg_catalog.text THEN pg_catalog.current_setting(name) END";
 
     private const string Limit = "statement_timeout";
 
     /// <param name="about">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, Temporary,
     /// Locks, Cursors.</param>
-    /// <param name="custom">The names of the custom settings to ask for.</param>
-    /// <param name="knowsFunctions">They include those that the database's functions name.</param>
-    internal static string Of(
-        StateEffects about,
-        IReadOnlyList<string> custom,
-        bool isCockroach,
-        bool knowsFunctions = true
-    )
+    /// <param name="custom">The settings to ask for by name. The database does not list custom ones.</param>
+    internal static string Of(StateEffects about, IReadOnlyList<string> custom, bool isCockroach)
     {
         StringBuilder sql = new();
         if ((about & StateEffects.Settings) != 0)
         {
             Add(
                 sql,
-                $"{Row('s', "name", "pg_catalog.current_setting(name)", isCockroach)} FROM pg_catalog.pg_settings WHERE "
+                $"{Row('s', "name", isCockroach ? "pg_catalog.current_setting(name)" : ValueIfSet, isCockroach)} FROM pg_catalog.pg_settings WHERE "
             );
-            sql.Append(isCockroach ? SetOnCockroach : SetOnPostgres);
+            sql.Append(isCockroach ? SetOnCockroach : SetOnPostgres + OfModules);
             Add(sql, Row('s', "'role'", "pg_catalog.current_setting('role')", isCockroach));
             Add(sql, Row('s', "'session_authorization'", "session_user", isCockroach));
-            foreach (var name in custom)
-                Add(sql, OfOne(name, isCockroach));
-            if (!knowsFunctions && !isCockroach)
-                Add(sql, SetByFunctions);
         }
+
+        foreach (var name in custom)
+            Add(sql, OfOne(name, isCockroach));
 
         if ((about & StateEffects.Prepares) != 0)
             Add(
@@ -94,9 +85,18 @@ internal static class StateQuestion
         return Row('s', literal, $"pg_catalog.current_setting({literal},true)", isCockroach);
     }
 
-    /// <summary>Makes the question independent of a short statement_timeout of the session.</summary>
-    internal static string InTime(string question) =>
-        $"BEGIN;SELECT 's','{Limit}',pg_catalog.current_setting('{Limit}');SET LOCAL {Limit}=0;{question};COMMIT";
+    /// <summary>
+    /// Makes the question independent of the session's statement_timeout, which may be short, and of its isolation
+    /// level, which a standby may not support.
+    /// </summary>
+    /// <param name="listsSettings">The question lists all settings, and would have that timeout among them.</param>
+    internal static string InTime(string question, bool listsSettings, bool isCockroach)
+    {
+        var begin = isCockroach ? "BEGIN" : "BEGIN ISOLATION LEVEL READ COMMITTED";
+        var wantsLimit = listsSettings || question.Contains($"'{Limit}'", StringComparison.Ordinal);
+        var limit = wantsLimit ? $"SELECT 's','{Limit}',pg_catalog.current_setting('{Limit}');" : "";
+        return $"{begin};{limit}SET LOCAL {Limit}=0;{question};COMMIT";
+    }
 
     /// <summary>Includes functions and types in the schema, which pg_class does not have.</summary>
     private const string Temporary =

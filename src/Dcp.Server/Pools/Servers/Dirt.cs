@@ -1,0 +1,17 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// State that a server may have although no query shows it. It does no harm while the server is idle, so it is removed
+/// together with the next client's request.
+/// </summary>
+[Flags]
+internal enum Dirt : byte
+{
+    None = 0,
+
+    /// <summary>Custom settings with unknown names, and the seed of random().</summary>
+    Settings = 1 << 0,
+
+    /// <summary>Numbers from sequences that their client has discarded.</summary>
+    Sequences = 1 << 1,
+}

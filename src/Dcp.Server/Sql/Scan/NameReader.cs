@@ -1,0 +1,214 @@
+using System.Text;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>The kind of text that <see cref="NameReader"/> reads.</summary>
+[Flags]
+internal enum NamePlace : byte
+{
+    Sql = 0,
+
+    /// <summary>The statement may write to any table that it names.</summary>
+    Writes = 1 << 0,
+
+    /// <summary>PL/pgSQL: INTO names variables, and reading stops in front of EXECUTE.</summary>
+    Routine = 1 << 1,
+
+    /// <summary>A condition in PL/pgSQL: reading also stops in front of THEN and LOOP.</summary>
+    Condition = 1 << 2,
+
+    /// <summary>Parentheses hold options and columns.</summary>
+    NoCalls = 1 << 3,
+
+    /// <summary>A SELECT, within which no statement can write.</summary>
+    Select = 1 << 4,
+}
+
+/// <summary>
+/// Finds the functions, views and tables in the rest of a statement. It needs no grammar: every name counts as a table,
+/// as one that is written to after a word such as INSERT, and as a function in front of a parenthesis.
+/// </summary>
+internal struct NameReader
+{
+    /// <summary>Beginnings of names that describe the host, and not the database.</summary>
+    private static readonly byte[][] s_ofHost = [.. (
+            "pg_stat pg_lock pg_blocking pg_backend pg_is_ pg_last_ pg_current_ pg_replication pg_wal pg_postmaster "
+            + "pg_conf pg_settings pg_file_settings pg_hba pg_prepared pg_cursors pg_listening pg_notification "
+            // A standby may already have a later value of a sequence.
+            + "pg_snapshot pg_control pg_ls_ pg_read_ txid_ inet_server last_value"
+        ).Split(' ').Select(Encoding.ASCII.GetBytes)];
+
+    private NamePlace _place;
+    private int _depth;
+
+    /// <summary>The keyword in front of the present name, with all its parts.</summary>
+    private Keyword _before;
+
+    /// <summary>The present token is part of a name that begins with pg_temp.</summary>
+    private bool _isTemporary;
+
+    private bool _isAfterDot;
+    private bool _isAfterColon;
+
+    internal NameReader(NamePlace place, ref FactsBuilder facts)
+    {
+        _place = place;
+        facts.Use(NameKey.Everything);
+        if ((place & NamePlace.Writes) != 0)
+            facts.Traits |= TextTraits.Primary | TextTraits.Draws;
+    }
+
+    /// <summary>Reads from the present token to the end of the statement, or to where the place says.</summary>
+    internal static void Read(ref SqlReader reader, ref FactsBuilder facts, NamePlace place)
+    {
+        NameReader names = new(place, ref facts);
+        while (!reader.IsEnd && names.See(reader, ref facts))
+            reader.Read();
+    }
+
+    /// <summary>Notes the present token. False if reading stops in front of it.</summary>
+    internal bool See(scoped in SqlReader reader, ref FactsBuilder facts)
+    {
+        if (!reader.IsName)
+        {
+            SeeOther(reader, ref facts);
+            return true;
+        }
+
+        var key = NameKey.Of(reader.Token);
+        var word = Keywords.Of(key);
+        var next = reader.Peek;
+        if (next == '(' || reader.IsByDot)
+            SeeCall(reader, key, word, ref facts);
+
+        var isLabel = word == Keyword.Write && _before == Keyword.BeforeName;
+        if (reader.Kind == SqlTokenKind.QuotedWord || _isAfterDot || (next == '.' && word != Keyword.Into) || isLabel)
+            word = Keyword.None;
+
+        if (word != Keyword.None && !SeeKeyword(reader, word, ref facts))
+            return false;
+
+        SeeTable(reader, key, ref facts);
+        if (next != '.')
+            (_before, _isTemporary) = (word, false);
+
+        _isAfterDot = false;
+        return true;
+    }
+
+    private void SeeOther(scoped in SqlReader reader, ref FactsBuilder facts)
+    {
+        if (reader.Kind == SqlTokenKind.EscapedWord)
+            facts.Add(StateEffects.Unknown, "has a name with Unicode escapes");
+
+        _isAfterDot = reader.IsSymbol('.');
+        if (_isAfterDot)
+            return;
+
+        _depth +=
+            reader.IsSymbol('(') ? 1
+            : reader.IsSymbol(')') ? -1
+            : 0;
+        // A type follows two colons.
+        _before = reader.IsSymbol(':') && _isAfterColon ? Keyword.BeforeName : Keyword.None;
+        _isAfterColon = reader.IsSymbol(':') && reader.Rest is [(byte)':', ..];
+        _isTemporary = false;
+    }
+
+    private bool SeeKeyword(scoped in SqlReader reader, Keyword word, ref FactsBuilder facts)
+    {
+        var isRoutine = (_place & NamePlace.Routine) != 0;
+        switch (word)
+        {
+            case Keyword.Write when (_place & NamePlace.Select) != 0 || _before == Keyword.For:
+                // FOR UPDATE only locks.
+                facts.Traits |= TextTraits.Primary;
+                break;
+            case Keyword.Write:
+                facts.Traits |= TextTraits.Primary | TextTraits.Draws;
+                _place |= NamePlace.Writes;
+                break;
+            case Keyword.For:
+                var behind = reader;
+                if (behind.Read() && (behind.Is("share"u8) || behind.Is("key"u8)))
+                    facts.Traits |= TextTraits.Primary;
+                break;
+            case Keyword.Into when (_before != Keyword.Write || (_place & NamePlace.Select) != 0) && !isRoutine:
+                var table = reader;
+                table.Read();
+                if (!SchemaReader.ReadPersistence(ref table, ref facts))
+                    facts.Add(StateEffects.Temporary, SchemaReader.MayBeTemporary, isIndirect: true);
+                break;
+            case Keyword.Execute when isRoutine:
+            case Keyword.Then when (_place & NamePlace.Condition) != 0 && _depth <= 0:
+                return false;
+        }
+
+        return true;
+    }
+
+    private readonly void SeeCall(scoped in SqlReader reader, ulong key, Keyword word, ref FactsBuilder facts)
+    {
+        if (word == Keyword.SetConfig)
+        {
+            SettingReader.ReadCall(reader, ref facts);
+        }
+        else if (word == Keyword.Function)
+        {
+            var effect = BuiltIns.Understood[key];
+            facts.Add(effect.Effects, effect.Does);
+            facts.Traits |= effect.Traits;
+        }
+
+        // Elsewhere a name is a table's, a type's or a column's. A temporary function was read when it was made.
+        var mayBeNew =
+            word == Keyword.None
+            && _before is not (Keyword.BeforeName or Keyword.Into)
+            && (_place & NamePlace.NoCalls) == 0
+            && !_isTemporary
+            && !reader.IsByDot;
+        if (!mayBeNew)
+            facts.Use(key);
+        else if (facts.Depth == 0 || !Skeleton.IsHole(reader))
+            facts.Call(key, reader);
+        else if (facts.Defined is null)
+            facts.Add(StateEffects.Unknown, "calls a function whose name is computed");
+    }
+
+    private void SeeTable(scoped in SqlReader reader, ulong key, ref FactsBuilder facts)
+    {
+        var name = reader.Token;
+        var writes = (_place & NamePlace.Writes) != 0;
+        facts.UseTable(facts.Depth > 0 && Skeleton.IsHole(reader) ? NameKey.AnyTable : key, writes);
+        if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
+            return;
+
+        if (facts.RoutesReads && IsOfHost(name))
+            facts.Traits |= TextTraits.Primary;
+
+        if (SqlReader.Begins(name, "pg_temp"u8) && name[7..] is [] or [(byte)'_', >= (byte)'0' and <= (byte)'9', ..])
+        {
+            facts.Add(StateEffects.Temporary, "uses a temporary object");
+            _isTemporary = true;
+        }
+        else if (reader.Names("pg_prepared_statements"u8) || reader.Names("pg_prepared_statement"u8))
+        {
+            facts.Add(StateEffects.Lists, null);
+        }
+        else if (writes && reader.Names("pg_settings"u8))
+        {
+            facts.Add(StateEffects.Unknown, "may update pg_settings", isIndirect: true);
+        }
+    }
+
+    private static bool IsOfHost(ReadOnlySpan<byte> name)
+    {
+        foreach (var start in s_ofHost)
+        {
+            if (SqlReader.Begins(name, start))
+                return true;
+        }
+
+        return false;
+    }
+}

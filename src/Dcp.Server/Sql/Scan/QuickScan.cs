@@ -1,0 +1,166 @@
+using System.Runtime.CompilerServices;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// A shortcut to the facts of the most common texts, as fast as a text search. It knows neither strings nor comments,
+/// and gives up at anything that could matter. A property test shows that its facts are those of the tokenizer.
+/// </summary>
+internal static class QuickScan
+{
+    private const TextTraits Reads = TextTraits.Ordinary | TextTraits.Data | TextTraits.Query;
+    private const TextTraits Writes = TextTraits.Ordinary | TextTraits.Data | TextTraits.Draws | TextTraits.Primary;
+
+    private static readonly TextDetails s_begins = new() { Steps = [new(StepKind.Begin)] };
+    private static readonly TextDetails s_ends = new() { Steps = [new(StepKind.End)] };
+
+    /// <summary>False if the text has to be read token by token.</summary>
+    internal static bool TryRead(ReadOnlySpan<byte> sql, SqlRules rules, KnownNames names, out TextFacts facts)
+    {
+        facts = default;
+        var start = 0;
+        while (start < sql.Length && sql[start] is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
+            start++;
+
+        var (word, end) = (0UL, start);
+        for (; end < sql.Length && SqlReader.IsWordPart(sql[end]) && end - start < sizeof(ulong); end++)
+            word = word << 8 | (uint)(sql[end] | 0x20);
+
+        var rest = sql[end..];
+        switch (word)
+        {
+            case 0x73656c656374 when !names.HasReads && !(names.RoutesReads && ReadMarks.MayBeIn(rest)): // select
+                return IsHarmless(rest, rules, names, Reads, ref facts);
+            case 0x757064617465 or 0x64656c657465 when !names.HasWrites: // update, delete
+                return IsHarmless(rest, rules, names, Writes, ref facts);
+            case 0x696e73657274 when !names.HasWrites: // insert
+                return IsHarmless(BehindTable(rest), rules, names, Writes, ref facts);
+            case 0x626567696e when IsOver(rest): // begin
+                facts = new(default, default, TextTraits.Ordinary, s_begins);
+                return true;
+            case 0x636f6d6d6974 or 0x656e64 or 0x726f6c6c6261636b when IsOver(rest): // commit, end, rollback
+                facts = new(default, default, TextTraits.Ordinary, s_ends);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>False if the first letters show that the text is not <see cref="TextTraits.Answerable"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool MayBeAnswerable(ReadOnlySpan<byte> sql) =>
+        sql.Length > 7
+        && (char)(sql[0] | 0x20) switch
+        {
+            's' => (sql[2] | 0x20) == 't' || (sql[7] | 0x20) == 'p' || sql[7] <= ' ',
+            'u' => (sql[1] | 0x20) == 'n',
+            'd' => (sql[2] | 0x20) != 'l',
+            'i' or 'b' or 'w' => false,
+            _ => true,
+        };
+
+    private static bool IsHarmless(
+        ReadOnlySpan<byte> sql,
+        SqlRules rules,
+        KnownNames names,
+        TextTraits traits,
+        ref TextFacts facts
+    )
+    {
+        if ((rules & (SqlRules.TwoBytes | SqlRules.Unsure)) != 0)
+            return false;
+
+        StateMarks marks = new(sql);
+        while (marks.TryNext(out var at))
+        {
+            var rest = sql[(at + 1)..];
+            var isHarmless = sql[at] switch
+            {
+                (byte)';' => IsOver(rest),
+                _ when rest is [(byte)'(', ..] => IsHarmlessCall(sql[..(at + 1)], names),
+                (byte)'&' => rest is not [(byte)'"', ..],
+                (byte)'n' or (byte)'N' => at == 0 || !SqlReader.Begins(sql[(at - 1)..], "into"u8),
+                (byte)'p' or (byte)'P' => !SqlReader.Begins(rest, "g_"u8),
+                _ => !FollowsValue(sql, at),
+            };
+            if (!isHarmless)
+                return false;
+        }
+
+        facts = new TextFacts(default, default, traits);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsOver(ReadOnlySpan<byte> rest)
+    {
+        foreach (var letter in rest)
+        {
+            if (letter is not ((byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n' or (byte)';'))
+                return letter == 0;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// The text after <c>INTO table (</c>, whose parenthesis is no call; all of it if it looks different.
+    /// </summary>
+    private static ReadOnlySpan<byte> BehindTable(ReadOnlySpan<byte> sql)
+    {
+        if (!SqlReader.Begins(sql, " into "u8))
+            return sql;
+
+        var (at, quotes) = (" into ".Length, 0);
+        for (; at < sql.Length && (SqlReader.IsWordPart(sql[at]) || sql[at] is (byte)'.' or (byte)'"'); at++)
+        {
+            // pg_temp and pg_settings have effects of their own.
+            if (sql[at] == '_' && SqlReader.Begins(sql[(at - 2)..], "pg"u8))
+                return sql;
+
+            quotes += sql[at] == '"' ? 1 : 0;
+        }
+
+        var rest = sql[at..].TrimStart((byte)' ');
+        return quotes % 2 != 0 || rest is [(byte)'&', ..] ? sql
+            : rest is [(byte)'(', ..] ? rest
+            : sql[at..];
+    }
+
+    /// <summary>The parenthesis after this text follows no name, or one that is known to do nothing of note.</summary>
+    private static bool IsHarmlessCall(ReadOnlySpan<byte> before, KnownNames names)
+    {
+        var end = before.Length;
+        while (end > 0 && before[end - 1] <= ' ')
+        {
+            // The line may end with a comment, and the name stand before that.
+            if (before[--end] is (byte)'\n' or (byte)'\r' && LastLine(before[..end]).IndexOf("--"u8) >= 0)
+                return false;
+        }
+
+        var start = end;
+        while (start > 0 && SqlReader.IsWordPart(before[start - 1]))
+            start--;
+
+        if (start == end)
+            return end == 0 || before[end - 1] is not ((byte)'"' or (byte)'/');
+
+        return ReferenceEquals(names.Find(NameKey.Of(before[start..end])), NameEffect.None)
+            && !before[start..end].Contains((byte)'$');
+    }
+
+    private static ReadOnlySpan<byte> LastLine(ReadOnlySpan<byte> text) =>
+        text[(text.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)..];
+
+    /// <summary>The dot after this mark may follow a value, and is not within a number, a name or a path.</summary>
+    private static bool FollowsValue(ReadOnlySpan<byte> sql, int mark)
+    {
+        var dot = sql[mark + 1] == '.' ? mark + 1 : mark + 2;
+        return sql[dot - 1] switch
+        {
+            (byte)'/' => sql[..dot].EndsWith("*/"u8),
+            >= (byte)'0' and <= (byte)'9' => sql[..dot].TrimEnd("0123456789"u8).EndsWith((byte)'$'),
+            _ => true,
+        };
+    }
+}

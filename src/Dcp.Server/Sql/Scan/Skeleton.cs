@@ -1,0 +1,232 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The fixed part of dynamic SQL, from strings, <c>||</c>, <c>format</c> and variables that hold only these. Names and
+/// values that the routine quotes become holes. With anything else in it, the SQL is unknown.
+/// </summary>
+internal readonly ref struct Skeleton
+{
+    internal const string Why = "runs EXECUTE with a text that dcp cannot foresee";
+
+    /// <summary>Stands for any name, or part of one. UTF8 does not use this byte.</summary>
+    private const byte Hole = 0xFF;
+
+    private const int Deepest = 8;
+
+    /// <summary>Limit of expressions that are read for one text, since variables may use others many times.</summary>
+    private const int MostParts = 2000;
+
+    private readonly ReadOnlySpan<byte> _body;
+    private readonly Variables _variables;
+    private readonly SqlRules _rules;
+    private readonly List<byte> _sql = [];
+    private readonly ref int _parts;
+
+    private Skeleton(ReadOnlySpan<byte> body, Variables variables, SqlRules rules, ref int parts)
+    {
+        _body = body;
+        _variables = variables;
+        _rules = rules;
+        _parts = ref parts;
+    }
+
+    /// <summary>Stands for any value: a parameter that no client can give.</summary>
+    private static ReadOnlySpan<byte> Value => " $0 "u8;
+
+    /// <summary>The present name is computed, at least in part.</summary>
+    internal static bool IsHole(scoped in SqlReader reader) => reader.IsName && reader.Token.Contains(Hole);
+
+    /// <summary>The SQL that the expression at this position gives; null if it is unknown.</summary>
+    internal static byte[]? Of(ReadOnlySpan<byte> body, int start, Variables variables, SqlRules rules)
+    {
+        var parts = 0;
+        Skeleton skeleton = new(body, variables, rules, ref parts);
+        var reader = skeleton.ReaderAt(start);
+        var isKnown =
+            skeleton.Expression(ref reader, 0)
+            && (reader.IsEnd || reader.Is("into"u8) || reader.Is("using"u8) || reader.Is("loop"u8));
+        return isKnown ? [.. skeleton._sql] : null;
+    }
+
+    private SqlReader ReaderAt(int start)
+    {
+        SqlReader reader = new(_body, _rules);
+        reader.MoveTo(start);
+        return reader;
+    }
+
+    /// <summary>Reads parts that are joined by <c>||</c>, and ends behind them.</summary>
+    private bool Expression(scoped ref SqlReader reader, int depth)
+    {
+        do
+        {
+            if (depth > Deepest || ++_parts > MostParts || !Part(ref reader, depth))
+                return false;
+        } while (reader.Skip('|') && reader.Skip('|'));
+
+        return true;
+    }
+
+    private bool Part(scoped ref SqlReader reader, int depth)
+    {
+        var before = _sql.Count;
+        var isKnown = Operand(ref reader, depth);
+        while (reader.Skip(':') && reader.Skip(':'))
+        {
+            if (reader.Is("regclass"u8) || reader.Is("int"u8) || reader.Is("integer"u8) || reader.Is("bigint"u8))
+            {
+                CollectionsMarshal.SetCount(_sql, before);
+                isKnown = Add([Hole]);
+            }
+            else if (!reader.Is("text"u8) && !reader.Is("varchar"u8))
+            {
+                return false;
+            }
+
+            reader.Read();
+        }
+
+        return isKnown;
+    }
+
+    /// <summary>Reads a string, a call or a variable, and ends behind it even if it is unknown.</summary>
+    private bool Operand(scoped ref SqlReader reader, int depth)
+    {
+        var first = reader;
+        if (reader.Skip('('))
+            return Expression(ref reader, depth + 1) && reader.Skip(')');
+
+        if (!reader.IsName)
+        {
+            reader.Read();
+            return first.Kind == SqlTokenKind.Number ? Add(first.Token) : first.TryGetText(out var text) && Add(text);
+        }
+
+        var name = reader.ReadName() ?? "";
+        if (!reader.IsSymbol('('))
+            return _variables[name] is { } variable && Variable(name, variable, depth);
+
+        var arguments = Arguments(ref reader);
+        return name.Replace("pg_catalog.", "", StringComparison.Ordinal) switch
+        {
+            "quote_ident" or "to_char" => Add([Hole]),
+            "quote_literal" or "quote_nullable" => Add(Value),
+            "format" => Format(arguments, depth),
+            "concat" => All(arguments, depth),
+            _ => false,
+        };
+    }
+
+    /// <summary>The positions of a call's arguments. The reader ends behind the call.</summary>
+    private static List<int> Arguments(scoped ref SqlReader reader)
+    {
+        List<int> starts = [];
+        var depth = 0;
+        do
+        {
+            depth +=
+                reader.IsSymbol('(') || reader.IsSymbol('[') ? 1
+                : reader.IsSymbol(')') || reader.IsSymbol(']') ? -1
+                : 0;
+            if (depth == 1 && (starts.Count == 0 || reader.IsSymbol(',')))
+                starts.Add(reader.Next);
+        } while (reader.Read() && depth > 0);
+
+        return starts;
+    }
+
+    private bool All(List<int> arguments, int depth)
+    {
+        foreach (var start in arguments)
+        {
+            if (!Whole(ReaderAt(start), depth))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Reads an expression that must fill its argument or its assignment.</summary>
+    private bool Whole(SqlReader reader, int depth) =>
+        Expression(ref reader, depth + 1) && (reader.IsEnd || reader.IsSymbol(',') || reader.IsSymbol(')'));
+
+    private bool Format(List<int> arguments, int depth)
+    {
+        var before = _sql.Count;
+        if (!Whole(ReaderAt(arguments[0]), depth))
+            return false;
+
+        ReadOnlySpan<byte> format = _sql[before..].ToArray();
+        CollectionsMarshal.SetCount(_sql, before);
+        for (var next = 1; format.IndexOf((byte)'%') is >= 0 and var at; format = format[1..])
+        {
+            Add(format[..at]);
+            format = format[(at + 1)..];
+            if (Utf8Parser.TryParse(format, out ushort position, out var digits) && format[digits..] is [(byte)'$', ..])
+            {
+                next = position;
+                format = format[(digits + 1)..];
+            }
+
+            var isKnown = format switch
+            {
+                [(byte)'%', ..] => Add("%"u8),
+                [(byte)'I', ..] => Add([Hole]),
+                [(byte)'L', ..] => Add(Value),
+                [(byte)'s', ..] => next > 0 && next < arguments.Count && Whole(ReaderAt(arguments[next]), depth),
+                _ => false,
+            };
+            if (!isKnown)
+                return false;
+
+            next += format[0] == '%' ? 0 : 1;
+        }
+
+        return Add(format);
+    }
+
+    /// <summary>
+    /// Adds all values of a variable. One that is appended to the variable follows the one before it. The others are
+    /// alternatives: whole statements if the variable begins one, and otherwise only names are understood.
+    /// </summary>
+    private bool Variable(string name, Variables.Variable variable, int depth)
+    {
+        if (variable.IsSafe || variable.IsOpen || variable.Values.Count == 0)
+            return variable.IsSafe && Add([Hole]);
+
+        var before = _sql.Count;
+        var alternatives = 0;
+        foreach (var start in variable.Values)
+        {
+            var reader = ReaderAt(start);
+            var rest = reader;
+            if (rest.IsName && rest.ReadName() == name && rest.Skip('|') && rest.Skip('|'))
+                reader = rest;
+            else if (alternatives++ > 0)
+                Add(";"u8);
+
+            if (!Whole(reader, depth))
+                return false;
+        }
+
+        if (alternatives <= 1)
+            return true;
+
+        if (_sql[before..].TrueForAll(letter => SqlReader.IsWordPart(letter) || letter is (byte)'.' or (byte)';'))
+        {
+            CollectionsMarshal.SetCount(_sql, before);
+            return Add([Hole]);
+        }
+
+        return before == 0;
+    }
+
+    private bool Add(scoped ReadOnlySpan<byte> text)
+    {
+        _sql.AddRange(text);
+        return _sql.Count <= 4 * _body.Length;
+    }
+}

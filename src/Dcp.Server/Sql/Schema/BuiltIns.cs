@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// PostgreSQL's own functions in one version, and the rules for all functions whose code dcp cannot read. Those are
+/// judged by their declared volatility, which PostgreSQL's planner relies on too. Immutable. Any thread.
+/// </summary>
+internal sealed partial class BuiltIns
+{
+    private const TextTraits Volatile = TextTraits.Primary | TextTraits.Draws;
+    private const TextTraits Advisory = TextTraits.Primary | TextTraits.Advisory;
+
+    private static readonly ConcurrentDictionary<string, BuiltIns> s_versions = new();
+
+    /// <summary>Extensions whose functions have effects that only end with the connection.</summary>
+    private static readonly string[] s_lasting = ["dblink", "hypopg", "orafce", "pg_variables", "set_user"];
+
+    private readonly Dictionary<ulong, NameEffect> _byName = [];
+    private readonly Dictionary<uint, NameEffect> _byId = [];
+
+    /// <param name="rows">Rows of <see cref="SchemaQuestion.BuiltIns"/>.</param>
+    private BuiltIns(IEnumerable<string?[]> rows)
+    {
+        foreach (var row in rows)
+        {
+            if (row is [_, { } view])
+                SettingsView = uint.Parse(view, CultureInfo.InvariantCulture);
+
+            if (row is not [_, { } id, { } name, { } volatility, { } marks])
+                continue;
+
+            var key = NameKey.Of(name);
+            var effect = Declared(name, volatility == "v", marks, extension: null);
+
+            // Only a text shows the arguments of set_config, so that stays unknown here.
+            var within = Understood.GetValueOrDefault(key, effect);
+            if (!ReferenceEquals(within, NameEffect.None))
+                _byId[uint.Parse(id, CultureInfo.InvariantCulture)] = within.By($"calls {name}");
+
+            var both = _byName.GetValueOrDefault(key, NameEffect.None).With(effect, effect.Does);
+            _byName[key] = both.By($"calls {name}");
+        }
+
+        // Their effects are read from the text, so the quick scan has to give up at them.
+        foreach (var (key, word) in Keywords.All)
+        {
+            if (word is Keyword.Function or Keyword.SetConfig)
+                _byName[key] = new NameEffect(StateEffects.None);
+            else
+                _byName.TryAdd(key, NameEffect.None);
+        }
+    }
+
+    /// <summary>The functions whose effect is known exactly, in any database.</summary>
+    internal static FrozenDictionary<ulong, NameEffect> Understood { get; } = MakeUnderstood();
+
+    /// <summary>Functions whose effect only ends with the connection; used until the catalogue has been read.</summary>
+    internal static IEnumerable<(string Name, string Extension)> Lasting =>
+        from name in (
+            "isn_weak hll_set_defaults hll_set_max_sparse hll_set_output_version pg_create_physical_replication_slot "
+            + "pg_create_logical_replication_slot pg_copy_physical_replication_slot pg_copy_logical_replication_slot "
+            + "pg_replication_origin_session_setup pg_start_backup pg_backup_start dblink_connect dblink_connect_u "
+            + "hypopg_create_index pgv_set set_user"
+        ).Split(' ')
+        select (name, s_lasting.FirstOrDefault(one => name.StartsWith(one, StringComparison.Ordinal), "pg_variables"));
+
+    /// <summary>The id of pg_settings.</summary>
+    internal uint? SettingsView { get; }
+
+    /// <summary>Only the keywords and <see cref="Understood"/>.</summary>
+    internal static BuiltIns Least => field ??= new([]);
+
+    /// <summary>The functions of a version that a database has told before; null if none has.</summary>
+    internal static BuiltIns? Of(string version) => s_versions.GetValueOrDefault(version);
+
+    internal static BuiltIns Add(string version, IEnumerable<string?[]> rows) => s_versions[version] = new(rows);
+
+    internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);
+
+    /// <summary>The effect of a function in a view, a default or the like; null if it has none.</summary>
+    internal NameEffect? Find(uint id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>The effect of a function whose code dcp cannot read.</summary>
+    /// <param name="marks">As in <see cref="SchemaQuestion"/>.</param>
+    internal static NameEffect Declared(string name, bool isVolatile, string marks, string? extension)
+    {
+        var traits = TraitsOf(name, isVolatile);
+
+        // In C, what serves a row, a type or an index does nothing else, and no client calls it.
+        if (marks.Contains('s') || !(Changing().IsMatch(name) || (isVolatile && !Harmless().IsMatch(name))))
+            return traits == TextTraits.None ? NameEffect.None : new NameEffect(StateEffects.None, traits);
+
+        return Keeping().IsMatch(name)
+                ? new(
+                    StateEffects.Unknown | StateEffects.Lasts | StateEffects.Keeps,
+                    Volatile,
+                    "changes the session for good"
+                )
+            : s_lasting.Contains(extension)
+                ? new(StateEffects.Unknown | StateEffects.Lasts, Volatile, $"is part of {extension}")
+            : new(StateEffects.Unknown, Volatile, "is volatile and not written in SQL or PL/pgSQL");
+    }
+
+    /// <summary>A volatile function may write, according to PostgreSQL.</summary>
+    internal static TextTraits TraitsOf(string name, bool isVolatile) =>
+        isVolatile && !OnlyReturns().IsMatch(name) ? Volatile : TextTraits.None;
+
+    private static FrozenDictionary<ulong, NameEffect> MakeUnderstood()
+    {
+        Dictionary<ulong, NameEffect> all = [];
+        Add("pg_advisory_lock", new(StateEffects.Locks, Advisory | TextTraits.WaitsForLock, "takes an advisory lock"));
+        Add("pg_try_advisory_lock", new(StateEffects.Locks, Advisory, "takes an advisory lock"));
+        Add("pg_advisory_xact_lock", new(StateEffects.None, Advisory | TextTraits.WaitsForLock));
+        Add("pg_try_advisory_xact_lock", new(StateEffects.None, Advisory));
+        Add("pg_advisory_unlock pg_advisory_unlock_all", new(StateEffects.Ends, Advisory));
+        Add("nextval setval", new(StateEffects.None, Volatile));
+        Add("currval lastval", new(StateEffects.Recalls, TextTraits.Primary));
+        Add("setseed", new(StateEffects.Unsure, TextTraits.Primary, "sets the seed of random()"));
+        Add("pg_cancel_backend pg_terminate_backend", new(StateEffects.None, TextTraits.Primary | TextTraits.Signals));
+        return all.ToFrozenDictionary();
+
+        void Add(string names, NameEffect effect)
+        {
+            foreach (var name in names.Split(' '))
+            {
+                all[NameKey.Of(name)] = effect;
+                if (name.EndsWith("lock", StringComparison.Ordinal))
+                    all[NameKey.Of($"{name}_shared")] = effect;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Volatile functions that leave nothing: they return numbers, take time, or describe the server.
+    /// </summary>
+    [GeneratedRegex(
+        "^(random|random_normal|normal_rand|array_(sample|shuffle)|clock_timestamp|timeofday|timezone|gen_.*|pgp_.*"
+            + "|.*u[ul]id.*|lo_.*|loread|lowrite|pg_(notify|logical_emit_message)|pg_sleep.*"
+            + "|txid_status|current_query|brin_summarize.*|binary_upgrade_.*|pg_.*_size"
+            + "|pg_(xact|is|stat|ls|read|control|buffercache|current|last|get|lock|blocking|partition|sequence)_.*)$"
+    )]
+    private static partial Regex Harmless();
+
+    /// <summary>
+    /// Volatile functions that a standby can run, because they only return a number, a time or a key.
+    /// </summary>
+    [GeneratedRegex(
+        "^(random|random_normal|clock_timestamp|timeofday|pg_sleep.*|gen_random_(uuid|bytes)|gen_salt|uuid_generate_.*"
+            + "|uuidv[47])$"
+    )]
+    private static partial Regex OnlyReturns();
+
+    /// <summary>Functions that change a session or run any SQL, although they are not declared volatile.</summary>
+    [GeneratedRegex("^(isn_weak|hll_set_.*|crosstab.*|connectby|xpath_table|(table|schema|database)_to_xml.*)$")]
+    private static partial Regex Changing();
+
+    /// <summary>
+    /// Functions with an effect that only ends with the connection, and that their client needs again.
+    /// </summary>
+    [GeneratedRegex(
+        "^(isn_weak|hll_set_.*|pg_(create|copy)_(physical|logical)_replication_slot"
+            + "|pg_replication_origin_session_setup|pg_(start_backup|backup_start))$"
+    )]
+    private static partial Regex Keeping();
+}

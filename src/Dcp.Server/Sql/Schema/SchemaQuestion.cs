@@ -1,0 +1,149 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The queries for a PostgreSQL catalogue. They return plain rows, and after the first time only those that have
+/// changed. The first column of each row names its <see cref="Part"/>. No query locks a user's table.
+/// </summary>
+internal static class SchemaQuestion
+{
+    /// <summary>Objects with smaller ids are PostgreSQL's own.</summary>
+    private const string Own = "16384";
+
+    /// <summary>Makes a query independent of the settings that the server's last client has left.</summary>
+    private const string Begin =
+        "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;SET LOCAL statement_timeout=0;"
+        + "SET LOCAL search_path=pg_catalog;SET LOCAL client_encoding='UTF8';SET LOCAL jit=off;"
+        + "SET LOCAL max_parallel_workers_per_gather=0;";
+
+    /// <summary>
+    /// Letters that describe a function. <c>s</c>: it is in C and only serves a trigger, a type or an index.
+    /// <c>r</c>: its one argument may be a row, so it can be written as a column.
+    /// </summary>
+    private const string Marks =
+        "concat(CASE WHEN proargtypes::oid[] && '{2275,2281}' OR prolang IN (12,13) AND EXISTS(SELECT FROM pg_type t "
+        + "WHERE t.oid=prorettype AND typtype='p' AND typname !~ '^(void|record|any)') THEN 's' END,"
+        + "CASE WHEN pronargs=1 AND EXISTS(SELECT FROM pg_type t WHERE t.oid=proargtypes[0] AND typtype IN ('c','p')) "
+        + "THEN 'r' END)";
+
+    /// <summary>A longer function counts as unknown, because a row must fit into one message that dcp reads.</summary>
+    private const string LongestSource = "900000";
+
+    internal const char Functions = 'f',
+        Relations = 'r';
+
+    /// <summary>
+    /// All parts but the first two are links: an owner, how it has to be used (<see cref="SchemaRows.Link"/>), and the
+    /// functions and relations that this runs.
+    /// </summary>
+    internal static readonly Part[] Parts =
+    [
+        new(
+            Functions,
+            "pg_proc",
+            $"oid>={Own}",
+            $"proname,provolatile,{Marks},{Uses("concat(proargdefaults,{Body})")},"
+                + "(SELECT lanname FROM pg_language l WHERE l.oid=prolang),"
+                + $"CASE WHEN prolang IN (12,13) THEN '' WHEN octet_length(prosrc)<{LongestSource} THEN prosrc END,"
+                + "array_to_string(proargnames,','),array_to_string(coalesce(proallargtypes,proargtypes::oid[]),','),"
+                + "CASE WHEN prolang=13 THEN (SELECT min(extname::text) "
+                + "FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
+                + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e') END"
+        ),
+        new(Relations, "pg_class", $"relkind IN ('r','p','v','m','f') AND oid>={Own}", "relname,relkind"),
+        new(
+            't',
+            "pg_trigger",
+            $"(tgfoid>={Own} OR tgqual IS NOT NULL)",
+            $"tgrelid,'w',concat_ws(' ',tgfoid,{Uses("tgqual")})"
+        ),
+        new(
+            'w',
+            "pg_rewrite",
+            $"oid>={Own}",
+            $"ev_class,CASE ev_type WHEN '1' THEN 'v' ELSE 'w' END,{Uses("ev_action")}"
+        ),
+        new('d', "pg_attrdef", "true", $"adrelid,'w',{Uses("adbin")}"),
+        new(
+            'c',
+            "pg_constraint",
+            $"(conbin IS NOT NULL OR contype='f') AND oid>={Own}",
+            "CASE contype WHEN 'f' THEN confrelid ELSE conrelid END,CASE conrelid WHEN 0 THEN 'e' ELSE 'w' END,"
+                + $"CASE contype WHEN 'f' THEN 'r'||conrelid ELSE {Uses("conbin")} END"
+        ),
+        new('p', "pg_policy", "true", $"polrelid,'u',{Uses("concat(polqual,polwithcheck)")}"),
+        new('i', "pg_inherits", "true", "inhparent,'v','r'||inhrelid", "inhrelid::int8*4096+inhseqno"),
+        new(
+            'x',
+            "pg_index",
+            "(indexprs IS NOT NULL OR indpred IS NOT NULL)",
+            $"indrelid,'w',{Uses("concat(indexprs,indpred)")}",
+            "indexrelid"
+        ),
+        new(
+            'a',
+            "pg_aggregate",
+            $"aggfnoid::oid>={Own}",
+            "aggfnoid::oid,'c',concat_ws(' ',aggtransfn::oid,aggfinalfn::oid,aggcombinefn::oid,"
+                + "aggmtransfn::oid,aggminvtransfn::oid,aggmfinalfn::oid)",
+            "aggfnoid::oid"
+        ),
+        new('o', "pg_operator", $"oid>={Own}", "0,'o',oprcode::oid"),
+        new('k', "pg_cast", $"oid>={Own}", "0,'o',castfunc"),
+        new('y', "pg_type", $"typtype='d' AND typdefaultbin IS NOT NULL", $"0,'e',{Uses("typdefaultbin")}"),
+        new('e', "pg_event_trigger", "true", "0,'d',evtfoid"),
+    ];
+
+    /// <summary>PostgreSQL's own functions: id, name, volatility and marks. Then the id of pg_settings.</summary>
+    internal static string BuiltIns { get; } =
+        $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {Marks} ELSE '' END "
+        + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid";
+
+    /// <summary>
+    /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of
+    /// PostgreSQL's own functions. Each part has a row with the numbers of all its rows and of the changed ones.
+    /// </summary>
+    /// <param name="since">The oldest transaction whose changes may be unknown; null if all are.</param>
+    internal static string News(long? since) =>
+        $"{Begin}SELECT 'n',txid_snapshot_xmin(txid_current_snapshot()),CASE WHEN NOT pg_is_in_recovery() "
+        + "THEN concat(extract(epoch FROM pg_postmaster_start_time()),' ',"
+        + "(SELECT oid FROM pg_database WHERE datname=current_database())) END,"
+        + $"(SELECT count(*) FROM pg_proc WHERE oid<{Own});"
+        + string.Join(
+            " UNION ALL ",
+            from part in Parts
+            select $"SELECT '{part.Kind}',count(*),count(*) FILTER (WHERE {IsNew(since)}) FROM {part.Table} WHERE {part.Filter}"
+        );
+
+    /// <summary>Asks for the changed rows of these parts.</summary>
+    /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
+    internal static string Rows(IEnumerable<Part> parts, long? since, bool hasSqlBodies) =>
+        Begin
+        + string.Concat(
+                from part in parts
+                select $"SELECT '{part.Kind}',{part.Id},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {IsNew(since)};"
+            )
+            .Replace("{Body}", hasSqlBodies ? "prosqlbody" : "NULL", StringComparison.Ordinal);
+
+    /// <summary>Asks for the ids of all rows of these parts, many in each row, to find those that are gone.</summary>
+    internal static string Ids(IEnumerable<Part> parts) =>
+        Begin
+        + string.Concat(
+            from part in parts
+            select $"SELECT '{part.Kind}',string_agg(id::text,' ') FROM (SELECT ({part.Id})::int8 AS id "
+                + $"FROM {part.Table} WHERE {part.Filter}) x GROUP BY id%64;"
+        );
+
+    /// <summary>
+    /// Frozen rows keep their transaction's number, so some very old ones look new. That is harmless.
+    /// </summary>
+    private static string IsNew(long? since) =>
+        since is { } known ? $"(age(xmin)<=(SELECT age('{(uint)known}'::xid)) AND age(xmin)>=0)" : "true";
+
+    /// <summary>The ids of the functions in a parsed expression, and with an <c>r</c> those of its relations.</summary>
+    private static string Uses(string tree) =>
+        $"CASE WHEN {tree}::text<>'' THEN (SELECT string_agg(split_part(part,' ',1),' ') FROM unnest((string_to_array("
+        + $"replace(replace({tree}::text,'fnoid ','funcid '),':relid ','funcid r'),'funcid '))[2:]) part) END";
+
+    /// <summary>One table of the catalogue, and the columns that matter.</summary>
+    internal sealed record Part(char Kind, string Table, string Filter, string Columns, string Id = "oid");
+}

@@ -1,0 +1,84 @@
+using System.Text;
+using Dcp.Wire;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>The kinds of <see cref="SessionStep"/>.</summary>
+internal enum StepKind : byte
+{
+    /// <summary>A setting gets a value.</summary>
+    Set,
+
+    /// <summary>A setting returns to its default.</summary>
+    Reset,
+    ResetAll,
+    DiscardAll,
+    DiscardSequences,
+    DeallocateAll,
+    UnlistenAll,
+    UnlockAll,
+
+    /// <summary>CLOSE ALL and DISCARD TEMP, which end what only a client with a server of its own can have.</summary>
+    DropAll,
+    Begin,
+
+    /// <summary>The transaction ends, and with it its settings.</summary>
+    End,
+
+    /// <summary>ROLLBACK TO a savepoint, which restores earlier settings.</summary>
+    Rewind,
+}
+
+/// <summary>One thing that a statement does to its session or its transaction.</summary>
+/// <param name="Value">In the form that set_config takes.</param>
+/// <param name="IsLocal">The step only holds until the end of the transaction.</param>
+/// <param name="Tag">The statement's command tag; null if it is not a command, or has further steps.</param>
+internal readonly record struct SessionStep(
+    StepKind Kind,
+    Argument Name = default,
+    Argument Value = default,
+    Argument IsLocal = default,
+    string? Tag = null
+)
+{
+    /// <summary>The step may not happen although its statement succeeds, or happen more than once.</summary>
+    internal bool IsUncertain { get; init; }
+}
+
+/// <summary>A known text, or the number of a parameter with the value, from 1 on. The default is neither.</summary>
+internal readonly record struct Argument(string? Text, int Parameter = 0)
+{
+    internal static Argument Of(bool truth) => new(truth ? "true" : "false");
+
+    /// <summary>The text; null if it is unknown.</summary>
+    /// <param name="bind">The body of the Bind with the parameters; empty if there is none.</param>
+    internal string? TextIn(ReadOnlySpan<byte> bind, SqlRules rules)
+    {
+        if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
+            return Text;
+
+        var number = 0;
+        foreach (var given in message.Parameters)
+        {
+            if (++number == Parameter)
+                return given.IsNull ? null : Decode(given.Bytes, rules);
+        }
+
+        return null;
+    }
+
+    /// <summary>The truth value, also in binary form; null if it is unknown.</summary>
+    internal bool? TruthIn(ReadOnlySpan<byte> bind) =>
+        TextIn(bind, SqlRules.Standard)?.ToLowerInvariant() switch
+        {
+            "true" or "t" or "on" or "yes" or "1" or "\u0001" => true,
+            "false" or "f" or "off" or "no" or "0" or "\0" => false,
+            _ => null,
+        };
+
+    /// <summary>Null if the bytes cannot be sent again unchanged, because they are not UTF8.</summary>
+    internal static string? Decode(ReadOnlySpan<byte> bytes, SqlRules rules) =>
+        Ascii.IsValid(bytes) || ((rules & ~SqlRules.Backslashes) == 0 && System.Text.Unicode.Utf8.IsValid(bytes))
+            ? Encoding.UTF8.GetString(bytes)
+            : null;
+}

@@ -1,0 +1,60 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The settings that differ from the others in some way.</summary>
+internal static class SettingNames
+{
+    internal const string SearchPath = "search_path",
+        Role = "role",
+        SessionUser = "session_authorization",
+        Encoding = "client_encoding",
+        Strings = "standard_conforming_strings";
+
+    /// <summary>These settings decide the meaning of "$user" in a search_path.</summary>
+    internal static readonly string[] OfUsers = [SessionUser, Role];
+
+    /// <summary>This setting decides the meaning of a comparison with NULL.</summary>
+    internal static readonly string[] OfNulls = ["transform_null_equals"];
+
+    /// <summary>These decide the meaning of a literal, which PostgreSQL reads when it prepares a statement.</summary>
+    internal static readonly string[] OfLiterals =
+    [
+        "TimeZone",
+        "DateStyle",
+        "IntervalStyle",
+        Strings,
+        "array_nulls",
+        "lc_monetary",
+        "xmloption",
+    ];
+
+    private static readonly HashSet<string> s_rescoping = new(
+        [SearchPath, Encoding, .. OfUsers, .. OfNulls, .. OfLiterals],
+        StringComparer.OrdinalIgnoreCase
+    );
+
+    internal static bool Is(string name, string other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// The name has two parts. The database does not list such settings, unless a module defines them.
+    /// </summary>
+    internal static bool IsCustom(string name) => name.Contains('.', StringComparison.Ordinal);
+
+    /// <summary>The setting changes the meaning of the texts that follow.</summary>
+    internal static bool Rescopes(string name) => s_rescoping.Contains(name);
+
+    /// <summary>The setting ends with the transaction, even without LOCAL.</summary>
+    internal static bool IsOfTransaction(string name) =>
+        Is(name, "transaction_isolation") || Is(name, "transaction_read_only") || Is(name, "transaction_deferrable");
+
+    /// <summary>The value is a list of names, which SET puts in quotes where they need them.</summary>
+    internal static bool IsList(string name) =>
+        Is(name, SearchPath)
+        || Is(name, "temp_tablespaces")
+        || name.EndsWith("_preload_libraries", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The present name of a setting that PostgreSQL also knows by an older one.</summary>
+    internal static string Present(string name) =>
+        Is(name, "sort_mem") ? "work_mem"
+        : Is(name, "vacuum_mem") ? "maintenance_work_mem"
+        : name;
+}

@@ -1,0 +1,47 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The facts of a text other than the state that it leaves.</summary>
+[Flags]
+internal enum TextTraits : ushort
+{
+    None = 0,
+
+    /// <summary>At most one statement, of an everyday kind: it reads or writes rows, or steers a transaction.</summary>
+    Ordinary = 1 << 0,
+
+    /// <summary>One statement that reads or writes rows. It cannot begin or end a transaction.</summary>
+    Data = 1 << 1,
+
+    /// <summary>One statement that begins like a read.</summary>
+    Query = 1 << 2,
+
+    /// <summary>A standby must not run it: it may write, lock rows or ask about its host. Only with reads.</summary>
+    Primary = 1 << 3,
+
+    /// <summary>It may take a number from a sequence.</summary>
+    Draws = 1 << 4,
+
+    /// <summary>It uses an advisory lock of any kind.</summary>
+    Advisory = 1 << 5,
+
+    /// <summary>It may wait for an advisory lock.</summary>
+    WaitsForLock = 1 << 6,
+
+    /// <summary>It cancels or ends a process by its id.</summary>
+    Signals = 1 << 7,
+
+    /// <summary>It may deallocate prepared statements.</summary>
+    TakesAll = 1 << 8,
+
+    /// <summary>It may change the schema.</summary>
+    ChangesSchema = 1 << 9,
+
+    /// <summary>Its <see cref="TextDetails.Steps"/> are all that it does, so dcp may answer it itself.</summary>
+    Answerable = 1 << 10,
+
+    /// <summary>One CALL or DO outside of which no transaction block can stay open.</summary>
+    Routine = 1 << 11,
+
+    /// <summary>The traits that a caller gets from the functions that it calls.</summary>
+    Inherited = Primary | Draws | Advisory | WaitsForLock | ChangesSchema,
+}
