@@ -1,4 +1,4 @@
-"""The common part of bench/drivers and bench/frameworks: a scratch PostgreSQL, a pooler in front of it, and a suite that runs on both."""
+"""The common part of bench/drivers, bench/frameworks and bench/applications: a scratch PostgreSQL, a pooler in front of it, and a suite that runs on both."""
 import argparse
 import json
 import os
@@ -69,7 +69,7 @@ class Server:
             self.process.wait()
 
 
-def start_postgres(directory):
+def start_postgres(directory, **more_settings):
     versions = sorted((v for v in os.listdir("/usr/lib/postgresql") if v.isdigit()), key=int)
     programs = f"/usr/lib/postgresql/{versions[-1]}/bin/"
     data, port = os.path.join(directory, "data"), free_port()
@@ -80,7 +80,7 @@ def start_postgres(directory):
     run(certificate, **account())
     settings = {"ssl": "on", "ssl_cert_file": f"{directory}/certificate.pem", "ssl_key_file": f"{directory}/key.pem",
                 "logical_decoding_work_mem": "64kB", "listen_addresses": "127.0.0.1", "unix_socket_directories": directory, "max_connections": 500, "fsync": "off", "wal_level": "logical",
-                "max_prepared_transactions": 100, "max_wal_senders": 50, "max_replication_slots": 50}
+                "max_prepared_transactions": 100, "max_wal_senders": 50, "max_replication_slots": 50, **more_settings}
     options = [part for name, value in settings.items() for part in ("-c", f"{name}={value}")]
     server = Server([programs + "postgres", "-D", data, "-p", str(port), *options], port, os.path.join(directory, "postgres.log"))
     while subprocess.run([programs + "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)], check=False).returncode:
@@ -94,8 +94,8 @@ def execute(server, database, *statements):
     run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(server.port), "-U", "postgres", "-d", database, *options])
 
 
-def start_pooler(program, directory, mode, database):
-    """As many servers as any test could want: what is tried is not a small pool."""
+def start_pooler(program, directory, mode, database, size=None):
+    """Without a size, the pool has as many servers as any test could want."""
     port = free_port()
     file = os.path.join(directory, f"{mode}.ini")
     # dcp passes on every parameter that the database takes.
@@ -105,7 +105,7 @@ def start_pooler(program, directory, mode, database):
             f"[databases]\n* = host=127.0.0.1 port={database.port}\n"
             f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = md5\nauth_file = {directory}/users\nauth_user = postgres\nauth_dbname = postgres\n"
             f"client_tls_sslmode = allow\nclient_tls_cert_file = {directory}/certificate.pem\nclient_tls_key_file = {directory}/key.pem\n"
-            f"pool_mode = {mode}\ndefault_pool_size = {80 if mode == 'session' else 20}\nmax_client_conn = 1000\nmax_prepared_statements = 200\n"
+            f"pool_mode = {mode}\ndefault_pool_size = {size or (80 if mode == 'session' else 20)}\nmax_client_conn = 1000\nmax_prepared_statements = 200\n"
             + ignored)
     with open(f"{directory}/users", "w", encoding="utf-8") as out:
         out.write('"postgres" ""\n')
