@@ -21,6 +21,10 @@ internal static class ReadsChecks
                 $"{(reads.Mode == ReadsMode.Off ? "max_lag" : "reads")} asks the hosts how far they are: "
                     + "it needs check_user, or user"
             );
+        if (reads.IsSwitchedOff && database is { SessionAttrs: SessionAttrs.Any, Targets.Count: > 1 })
+            problems.Warning(
+                "with reads=off, writes go to any of its hosts, standbys included: add target_session_attrs=primary"
+            );
         if (reads.Mode == ReadsMode.Off)
             return;
         if (database.SessionAttrs is not (SessionAttrs.ReadWrite or SessionAttrs.Primary))

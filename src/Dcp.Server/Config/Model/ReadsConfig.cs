@@ -23,6 +23,9 @@ public sealed record ReadsConfig
 
     public ReadsMode Mode { get; init; }
 
+    /// <summary>The entry says <c>reads=off</c>, which suggests that some of its hosts are standbys.</summary>
+    public bool IsSwitchedOff { get; init; }
+
     /// <summary>
     /// Number of a pool's servers on the primary that may serve reads while no standby is available; null for half of
     /// them.

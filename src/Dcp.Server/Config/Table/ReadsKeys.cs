@@ -14,7 +14,7 @@ internal static class ReadsKeys
         Key(
             "reads",
             s_mode,
-            (r, v) => r with { Mode = v },
+            (r, v) => r with { Mode = v, IsSwitchedOff = v == ReadsMode.Off },
             "Sends reads to standbys and everything else to the primary, and lets each client see what it has written: "
                 + "`declared` takes transactions and sessions that are declared read-only, `statement` also single "
                 + "statements that only read (off). See docs/reads.md."
