@@ -24,6 +24,13 @@ internal static class BenchCoresCommand
                 Reactors = v,
             }
         );
+        verb.Word(
+            "--mode",
+            CoresRequests.Modes,
+            "What clients send: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
+                + "or prepared (Bind, Execute, Sync of a named statement).",
+            (o, v) => o with { Mode = v }
+        );
         verb.Number("--pool-size", 16, "Server connections of the pool.", (o, v) => o with { Pool = v });
         verb.Number("--rounds", 7, "Runs of each, in alternating order.", (o, v) => o with { Rounds = v });
         verb.Number("--seconds", 2, "Length of one run.", (o, v) => o with { Seconds = v });
@@ -56,7 +63,7 @@ internal static class BenchCoresCommand
     {
         if (options.Transactions is not { } transactions)
             return await new CoresRunner(options, run).RunAsync();
-        await CoresRunner.CountAsync(options.Clients[0], options.Pool, transactions, run.Cancellation);
+        await CoresRunner.CountAsync(options, transactions, run.Cancellation);
         Console.WriteLine($"{transactions} transactions");
         return null;
     }
@@ -65,7 +72,7 @@ internal static class BenchCoresCommand
     {
         Console.WriteLine(report.Machine);
         Console.WriteLine(
-            $"one pool of {report.Pool}, {report.Rounds} rounds of {report.Seconds} s{(report.Pinned ? ", pinned" : "")}; median (range)"
+            $"{report.Mode}, one pool of {report.Pool}, {report.Rounds} rounds of {report.Seconds} s{(report.Pinned ? ", pinned" : "")}; median (range)"
         );
         foreach (var group in report.Series.GroupBy(series => series.Clients))
         {

@@ -20,10 +20,12 @@ public sealed partial class InstructionTests : IDisposable
 
     // Two native builds of the same source differ by up to 400.
     [Theory]
-    [InlineData(1, 7_100)]
-    [InlineData(16, 6_400)]
-    [InlineData(64, 7_100)]
-    public async Task A_transaction_takes_no_more_instructions_than_it_did(int clients, int most)
+    [InlineData("simple", 1, 7_100)]
+    [InlineData("simple", 16, 6_400)]
+    [InlineData("simple", 64, 7_100)]
+    [InlineData("extended", 16, 30_000)]
+    [InlineData("prepared", 16, 30_000)]
+    public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int most)
     {
         var dcp = await DcpBinary.PathAsync();
         Assert.SkipWhen(
@@ -34,17 +36,20 @@ public sealed partial class InstructionTests : IDisposable
         // Copied without its symbol file, which valgrind cannot read.
         var alone = Path.Combine(_scratch, "dcp");
         File.Copy(dcp, alone);
-        var few = await CountAsync(alone, clients, Few);
-        var many = await CountAsync(alone, clients, Many);
+        var few = await CountAsync(alone, mode, clients, Few);
+        var many = await CountAsync(alone, mode, clients, Many);
 
         var each = (many - few) / (double)(Many - Few);
         TestContext.Current.SendDiagnosticMessage(
-            string.Create(CultureInfo.InvariantCulture, $"{clients} clients: {each:0} instructions a transaction")
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{mode}, {clients} clients: {each:0} instructions a transaction"
+            )
         );
         Assert.InRange(each, 2_000, most);
     }
 
-    private async Task<long> CountAsync(string dcp, int clients, int transactions)
+    private async Task<long> CountAsync(string dcp, string mode, int clients, int transactions)
     {
         var result = await Tool.RunAsync(
             "valgrind",
@@ -55,6 +60,8 @@ public sealed partial class InstructionTests : IDisposable
                 dcp,
                 "bench",
                 "cores",
+                "--mode",
+                mode,
                 "--clients",
                 $"{clients}",
                 "--transactions",

@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Net.Memory;
 using Dcp.Wire;
 
@@ -8,20 +9,31 @@ namespace Dcp.Bench.Cores;
 /// thread.
 /// </summary>
 /// <param name="quota">Shared limit on the number of transactions; null for none.</param>
-internal sealed class CoresClient(CoresQuota? quota = null) : MemoryScript
+internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = null) : MemoryScript
 {
     internal const string Name = "bench";
 
-    private static readonly byte[] s_ready = [(byte)'Z', 0, 0, 0, 5, (byte)'I'];
-    private static readonly byte[] s_query = CoresDatabase.Message(
-        'Q',
-        "SELECT abalance FROM pgbench_accounts WHERE aid = 424242;\0"
-    );
+    private byte[] _request = requests.First;
 
     public override ReadOnlyMemory<byte> Opening { get; } = Startup();
 
-    public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes) =>
-        bytes.EndsWith(s_ready) && quota?.TryBegin() != false ? s_query : default;
+    public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes)
+    {
+        if (!bytes.EndsWith("SELECT 1\0Z\0\0\0\u0005I"u8) && !IsReady(bytes))
+            return default;
+        var request = _request;
+        _request = requests.Next;
+        return quota?.TryBegin() != false ? request : default(ReadOnlyMemory<byte>);
+    }
+
+    /// <summary>Checks a login's end, or a reply that came in pieces. After an error the client stops.</summary>
+    private bool IsReady(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.IndexOf("SERROR\0"u8) < 0 && bytes.IndexOf("SFATAL\0"u8) < 0)
+            return bytes.EndsWith("Z\0\0\0\u0005I"u8);
+        quota?.Fail($"a client got an error: {Encoding.UTF8.GetString(bytes).Replace('\0', ' ')}");
+        return false;
+    }
 
     private static ReadOnlyMemory<byte> Startup()
     {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Dcp.Net.Memory;
@@ -5,11 +6,15 @@ using Dcp.Net.Memory;
 namespace Dcp.Bench.Cores;
 
 /// <summary>
-/// A database that accepts all logins, reports the same parameters as PostgreSQL, and has the same immediate answer to
-/// every query.
+/// A database that accepts all logins, reports the same parameters as PostgreSQL, and answers at once. The statements
+/// of <see cref="CoresRequests"/> get one row. All others are dcp's own, and get an empty result.
 /// </summary>
 internal sealed class CoresDatabase : MemoryScript
 {
+    // The OID and the length of a type.
+    private const string Int4 = "\0\0\0\u0017\0\u0004";
+    private const string Text = "\0\0\0\u0019\u00ff\u00ff";
+
     private static readonly byte[] s_login =
     [
         .. Message('R', "\0\0\0\0"),
@@ -36,17 +41,42 @@ internal sealed class CoresDatabase : MemoryScript
         .. Message('Z', "I"),
     ];
 
-    /// <summary>To the only setting that is made: the client's name.</summary>
-    private static readonly byte[] s_set = [.. Message('S', $"application_name\0{CoresClient.Name}\0"), .. s_answer];
+    private static readonly byte[] s_statement = Encoding.Latin1.GetBytes(CoresRequests.Statement + '\0');
+    private static readonly byte[] s_clientName = Encoding.Latin1.GetBytes(CoresClient.Name);
+    private static readonly byte[] s_nameChanged = Message('S', $"application_name\0{CoresClient.Name}\0");
+    private static readonly byte[] s_ready = Message('Z', "I");
+    private static readonly byte[] s_noColumns = Message('T', "\0\0");
+    private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
+
+    private static readonly byte[] s_columns = Message(
+        'T',
+        "\0\u0004" + Column("aid", Int4) + Column("bid", Int4) + Column("abalance", Int4) + Column("filler", Text)
+    );
+
+    private static readonly byte[] s_row =
+    [
+        .. Message('D', "\0\u0004\0\0\0\u0006424242\0\0\0\u00015\0\0\0\u00010\0\0\0\u0054" + new string(' ', 84)),
+        .. Message('C', "SELECT 1\0"),
+    ];
+
+    /// <summary>The names under which <see cref="CoresRequests.Statement"/> is prepared, each with its zero.</summary>
+    private readonly List<byte[]> _names = [];
+
+    private readonly ArrayBufferWriter<byte> _output = new();
+
+    /// <summary>The start of a message whose end has not arrived yet.</summary>
+    private byte[] _incomplete = [];
 
     private bool _in;
+    private bool _portalHasRow;
 
     public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes)
     {
+        // The database's instructions are counted with the pooler's, so the commonest request needs few.
+        if (bytes.SequenceEqual(CoresRequests.Query))
+            return s_answer;
         if (_in)
-            return bytes[0] != 'Q' ? default
-                : bytes[5..].StartsWith("SELECT pg_catalog.set_config"u8) ? s_set
-                : s_answer;
+            return AnswerMessages(_incomplete.Length == 0 ? bytes : (byte[])[.. _incomplete, .. bytes]);
         _in = true;
         return s_login;
     }
@@ -59,5 +89,103 @@ internal sealed class CoresDatabase : MemoryScript
         BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), 4 + body.Length);
         Encoding.Latin1.GetBytes(body, message.AsSpan(5));
         return message;
+    }
+
+    private static string Column(string name, string type) => $"{name}\0\0\0\0\0\0\0{type}\u00ff\u00ff\u00ff\u00ff\0\0";
+
+    private static ReadOnlySpan<byte> FirstString(ReadOnlySpan<byte> body) => body[..(body.IndexOf((byte)0) + 1)];
+
+    private ReadOnlyMemory<byte> AnswerMessages(ReadOnlySpan<byte> bytes)
+    {
+        _output.ResetWrittenCount();
+        while (
+            bytes.Length >= 5 && 1 + BinaryPrimitives.ReadInt32BigEndian(bytes[1..]) is var end && end <= bytes.Length
+        )
+        {
+            Write(AnswerMessage(bytes[..end]));
+            bytes = bytes[end..];
+        }
+
+        _incomplete = bytes.ToArray();
+        return _output.WrittenMemory;
+    }
+
+    /// <summary>Returns the last part of the answer. Earlier parts are already written.</summary>
+    private ReadOnlySpan<byte> AnswerMessage(ReadOnlySpan<byte> message)
+    {
+        var body = message[5..];
+        switch ((char)message[0])
+        {
+            case 'Q' when message.SequenceEqual(CoresRequests.Query):
+                return s_answer;
+            case 'Q':
+                Write(s_noColumns);
+                Write(s_noRows);
+                ReportName(body);
+                return s_ready;
+            case 'P':
+                Prepare(body);
+                return "1\0\0\0\u0004"u8;
+            case 'B':
+                _portalHasRow = IndexOf(body[FirstString(body).Length..]) >= 0;
+                if (!_portalHasRow)
+                    ReportName(body);
+                return "2\0\0\0\u0004"u8;
+            case 'D' when body[0] == 'S':
+                var hasRow = IndexOf(body[1..]) >= 0;
+                Write(hasRow ? "t\0\0\0\n\0\u0001\0\0\0\u0017"u8 : "t\0\0\0\u0006\0\0"u8);
+                return hasRow ? s_columns : s_noColumns;
+            case 'D':
+                return _portalHasRow ? s_columns : s_noColumns;
+            case 'E':
+                return _portalHasRow ? s_row : s_noRows;
+            case 'C':
+                return "3\0\0\0\u0004"u8;
+            case 'S':
+                return s_ready;
+            default:
+                return default;
+        }
+    }
+
+    private void Prepare(ReadOnlySpan<byte> body)
+    {
+        var name = FirstString(body);
+        var known = IndexOf(name);
+        if (body[name.Length..].StartsWith(s_statement))
+        {
+            if (known < 0)
+                _names.Add(name.ToArray());
+            return;
+        }
+
+        if (known >= 0)
+            _names.RemoveAt(known);
+        ReportName(body);
+    }
+
+    /// <summary>Finds the name at the start of these bytes. -1 if it is not that of the clients' statement.</summary>
+    private int IndexOf(ReadOnlySpan<byte> bytes)
+    {
+        for (var i = 0; i < _names.Count; i++)
+        {
+            if (bytes.StartsWith(_names[i]))
+                return i;
+        }
+
+        return -1;
+    }
+
+    /// <summary>The clients' name is their only setting, so a message of dcp that contains it sets it.</summary>
+    private void ReportName(ReadOnlySpan<byte> body)
+    {
+        if (body.IndexOf(s_clientName) >= 0)
+            Write(s_nameChanged);
+    }
+
+    private void Write(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(_output.GetSpan(bytes.Length));
+        _output.Advance(bytes.Length);
     }
 }

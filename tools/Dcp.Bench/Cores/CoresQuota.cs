@@ -15,7 +15,10 @@ internal sealed class CoresQuota(long transactions)
         if (_left == 0)
             return false;
         if (--_left == 0)
-            _done.SetResult();
+            _done.TrySetResult();
         return true;
     }
+
+    /// <summary>Ends the run, because the cost of failed transactions says nothing.</summary>
+    internal void Fail(string reason) => _done.TrySetException(new BenchException(reason));
 }

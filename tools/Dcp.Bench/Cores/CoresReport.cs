@@ -36,6 +36,7 @@ internal sealed record CoresSeries(int Clients, int Reactors, IReadOnlyList<Core
 internal sealed record CoresReport(
     DateTimeOffset Started,
     BenchMachine Machine,
+    string Mode,
     int Pool,
     int Rounds,
     double Seconds,
@@ -54,6 +55,9 @@ internal sealed record CoresOptions
     public IReadOnlyList<int> Clients { get; init; } = [];
 
     public IReadOnlyList<int> Reactors { get; init; } = [];
+
+    /// <summary>One of <see cref="CoresRequests.Modes"/>.</summary>
+    public string Mode { get; init; } = CoresRequests.Modes[0];
 
     public int Pool { get; init; }
 

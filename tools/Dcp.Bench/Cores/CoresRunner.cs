@@ -35,6 +35,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         return new CoresReport(
             run.Started,
             run.Machine,
+            options.Mode,
             options.Pool,
             options.Rounds,
             options.Seconds,
@@ -51,12 +52,13 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     /// Runs a number of transactions on one reactor and nothing else, for tools that count the processor's instructions
     /// (valgrind).
     /// </summary>
-    internal static async Task CountAsync(int clients, int pool, long transactions, CancellationToken cancellation)
+    internal static async Task CountAsync(CoresOptions options, long transactions, CancellationToken cancellation)
     {
-        await using var pooler = await CoresPooler.StartAsync(1, pool, new StandingClock());
+        await using var pooler = await CoresPooler.StartAsync(1, options.Pool, new StandingClock());
         CoresQuota quota = new(transactions);
-        for (var i = 0; i < clients; i++)
-            pooler.Arrive(new CoresClient(quota));
+        var requests = CoresRequests.Of(options.Mode);
+        for (var i = 0; i < options.Clients[0]; i++)
+            pooler.Arrive(new CoresClient(requests, quota));
         await quota.Done.WaitAsync(cancellation);
     }
 
@@ -70,8 +72,9 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             transport.Reactors[i].Post(() => Affinity.Pin(cpu));
         }
 
+        var requests = CoresRequests.Of(options.Mode);
         for (var i = 0; i < count; i++)
-            pooler.Arrive(new CoresClient());
+            pooler.Arrive(new CoresClient(requests));
         await Task.Delay(s_warmUp, run.Cancellation);
         var hot = pooler.Hot;
         var meter = options.Metered ? hot.MeterGate() : null;

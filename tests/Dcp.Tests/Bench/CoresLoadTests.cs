@@ -1,0 +1,51 @@
+using Dcp.Bench;
+using Dcp.Bench.Cores;
+using static Dcp.Bench.Cores.CoresDatabase;
+
+namespace Dcp.Tests.Bench;
+
+public sealed class CoresLoadTests
+{
+    [Theory]
+    [InlineData("simple")]
+    [InlineData("extended")]
+    [InlineData("prepared")]
+    public async Task More_clients_than_servers_finish_without_an_error(string mode)
+    {
+        CoresOptions options = new()
+        {
+            Clients = [4],
+            Pool = 2,
+            Mode = mode,
+        };
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        limit.CancelAfter(TimeSpan.FromMinutes(1));
+
+        await CoresRunner.CountAsync(options, 200, limit.Token);
+    }
+
+    [Fact]
+    public async Task An_error_ends_the_run()
+    {
+        CoresQuota quota = new(10);
+        CoresClient client = new(CoresRequests.Of("simple"), quota);
+
+        Assert.True(client.Answer([.. Message('E', "SERROR\0Mno\0\0"), .. Message('Z', "I")]).IsEmpty);
+        await Assert.ThrowsAsync<BenchException>(() => quota.Done);
+    }
+
+    [Fact]
+    public void Any_other_query_gets_an_empty_result_when_its_last_piece_arrives()
+    {
+        CoresDatabase database = new();
+        database.Answer(new CoresClient(CoresRequests.Of("simple")).Opening.Span);
+        var query = Message('Q', "SELECT oid FROM pg_proc\0");
+
+        Assert.True(database.Answer(query.AsSpan(..3)).IsEmpty);
+        Assert.True(database.Answer(query.AsSpan(3..9)).IsEmpty);
+        Assert.Equal(
+            [.. Message('T', "\0\0"), .. Message('C', "SELECT 0\0"), .. Message('Z', "I")],
+            database.Answer(query.AsSpan(9..)).ToArray()
+        );
+    }
+}

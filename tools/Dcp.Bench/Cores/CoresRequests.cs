@@ -1,0 +1,38 @@
+using static Dcp.Bench.Cores.CoresDatabase;
+
+namespace Dcp.Bench.Cores;
+
+/// <summary>The messages of a client in one of pgbench's protocol modes.</summary>
+/// <param name="First">The first request after the login.</param>
+/// <param name="Next">Every later request.</param>
+internal sealed record CoresRequests(byte[] First, byte[] Next)
+{
+    /// <summary>An indexed read as an object mapper writes it.</summary>
+    internal const string Statement =
+        "SELECT a.aid, a.bid, a.abalance, a.filler FROM pgbench_accounts AS a WHERE a.aid = $1 ORDER BY a.aid LIMIT 1";
+
+    internal static readonly string[] Modes = ["simple", "extended", "prepared"];
+
+    /// <summary>The read of pgbench -S.</summary>
+    internal static readonly byte[] Query = Message('Q', "SELECT abalance FROM pgbench_accounts WHERE aid = 424242;\0");
+
+    private static readonly byte[] s_execute = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
+
+    internal static CoresRequests Of(string mode)
+    {
+        byte[] unnamed = [.. Parse(""), .. Bind(""), .. Message('D', "P\0"), .. s_execute];
+        byte[] named = [.. Bind("account"), .. s_execute];
+        return mode switch
+        {
+            "simple" => new(Query, Query),
+            "extended" => new(unnamed, unnamed),
+            "prepared" => new([.. Parse("account"), .. named], named),
+            _ => throw new ArgumentOutOfRangeException(nameof(mode)),
+        };
+    }
+
+    private static byte[] Parse(string name) => Message('P', $"{name}\0{Statement}\0\0\0");
+
+    /// <summary>One parameter, and everything in text format.</summary>
+    private static byte[] Bind(string name) => Message('B', $"\0{name}\0\0\0\0\u0001\0\0\0\u0006424242\0\0");
+}
