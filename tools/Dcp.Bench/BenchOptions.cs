@@ -31,8 +31,14 @@ internal sealed record BenchOptions
     /// <summary>pgbench's <c>-s</c>: 100,000 rows each.</summary>
     public int Scale { get; init; }
 
-    /// <summary>Content of a transaction: one of <see cref="BenchWork.Names"/>.</summary>
-    public string Work { get; init; } = BenchWork.Select;
+    /// <summary>Kinds of transactions, from <see cref="BenchWork.Expand"/>; each has its own series.</summary>
+    public IReadOnlyList<string> Works { get; init; } = [BenchWork.Select];
+
+    /// <summary>Milliseconds added to each round trip to the database; null for none.</summary>
+    public int? Delay { get; init; }
+
+    /// <summary>No work needs pgbench or its tables.</summary>
+    internal bool HasOnlyLogins => Works is [BenchWork.Login];
 
     /// <summary>A new connection for each transaction, so that logins are measured.</summary>
     public bool Connect { get; init; }

@@ -7,8 +7,13 @@ internal sealed class BenchPeers : IAsyncDisposable
 {
     private readonly BenchPrograms _programs = new();
     private readonly List<BenchTarget> _targets = [];
+    private readonly DelayRelay? _relay;
 
-    private BenchPeers(ScratchPostgres postgres) => Postgres = postgres;
+    private BenchPeers(ScratchPostgres postgres, int? delay)
+    {
+        Postgres = postgres;
+        _relay = delay is { } milliseconds ? new(postgres.Port, TimeSpan.FromMilliseconds(milliseconds)) : null;
+    }
 
     public ScratchPostgres Postgres { get; }
 
@@ -25,15 +30,16 @@ internal sealed class BenchPeers : IAsyncDisposable
         foreach (var peer in options.Peers)
             programs.Add(await peer.ToProgramAsync(cancellation));
 
-        BenchPeers peers = new(await ScratchPostgres.StartAsync(DatabaseFor(options), cancellation));
+        BenchPeers peers = new(await ScratchPostgres.StartAsync(DatabaseFor(options), cancellation), options.Delay);
+        var port = peers._relay?.Port ?? peers.Postgres.Port;
         try
         {
             foreach (var program in programs)
             {
                 peers._targets.Add(
                     program is null
-                        ? new BenchTarget(BenchOptions.Direct, peers.Postgres.Version, peers.Postgres.Port, null)
-                        : await peers._programs.StartAsync(program.For(options, peers.Postgres), cancellation)
+                        ? new BenchTarget(BenchOptions.Direct, peers.Postgres.Version, port, null)
+                        : await peers._programs.StartAsync(program.For(options, peers.Postgres, port), cancellation)
                 );
             }
 
@@ -49,6 +55,7 @@ internal sealed class BenchPeers : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _programs.DisposeAsync();
+        _relay?.Dispose();
         await Postgres.DisposeAsync();
     }
 

@@ -1,14 +1,17 @@
 namespace Dcp.Bench;
 
 /// <summary>
-/// dcp divided by another pooler at one number of clients in one mode, each round with its own pair of runs.
+/// dcp divided by another pooler for one work, mode and number of clients, each round with its own pair of runs.
 /// </summary>
+/// <param name="TotalCpu">CPU of pooler and database together; null if the database's is unknown.</param>
 internal sealed record BenchRatio(
     string Mode,
     int Clients,
     Spread Cpu,
     Spread Throughput,
-    string Peer = BenchOptions.PgBouncer
+    string Peer = BenchOptions.PgBouncer,
+    string Work = BenchWork.Select,
+    Spread? TotalCpu = null
 )
 {
     /// <summary>dcp and each other pooler or balancer, wherever both have a complete series.</summary>
@@ -19,6 +22,7 @@ internal sealed record BenchRatio(
             from peer in series
             where
                 peer.Target is not (BenchOptions.Dcp or BenchOptions.Direct)
+                && peer.Work == dcp.Work
                 && peer.Mode == dcp.Mode
                 && peer.Clients == dcp.Clients
             let ratio = Of(dcp, peer)
@@ -32,12 +36,20 @@ internal sealed record BenchRatio(
         (BenchSample First, BenchSample Second)[] pairs = [.. dcp.Samples.Zip(peer.Samples)];
         if (pairs.Length == 0 || dcp.Error is not null || peer.Error is not null)
             return null;
+        double[] totals =
+        [
+            .. pairs
+                .Select(pair => pair.First.TotalCpuMicroseconds / pair.Second.TotalCpuMicroseconds)
+                .OfType<double>(),
+        ];
         return new BenchRatio(
             dcp.Mode,
             dcp.Clients,
             Spread.Of(pairs.Select(pair => pair.First.CpuMicroseconds / pair.Second.CpuMicroseconds ?? double.NaN)),
             Spread.Of(pairs.Select(pair => pair.First.TransactionsPerSecond / pair.Second.TransactionsPerSecond)),
-            peer.Target
+            peer.Target,
+            dcp.Work,
+            totals.Length == 0 ? null : Spread.Of(totals)
         );
     }
 }

@@ -33,13 +33,15 @@ internal sealed record BenchSeries(
     int Clients,
     string Target,
     IReadOnlyList<BenchSample> Samples,
-    string? Error
+    string? Error,
+    string Work = BenchWork.Select
 );
 
 /// <summary>One run of pgbench against one target.</summary>
 /// <param name="CpuMicroseconds">CPU of the pooler, user and system, for one transaction; null without a
 /// pooler.</param>
 /// <param name="LatencyP50">In milliseconds; null unless asked for.</param>
+/// <param name="DatabaseCpuMicroseconds">CPU of all of the database's processes for one transaction.</param>
 internal sealed record BenchSample(
     long Transactions,
     long Failed,
@@ -48,9 +50,13 @@ internal sealed record BenchSample(
     double? CpuMicroseconds,
     double? LatencyP50,
     double? LatencyP99,
-    double? LatencyMax
+    double? LatencyMax,
+    double? DatabaseCpuMicroseconds = null
 )
 {
+    /// <summary>CPU of pooler and database together for one transaction.</summary>
+    internal double? TotalCpuMicroseconds => (CpuMicroseconds ?? 0) + DatabaseCpuMicroseconds;
+
     public override string ToString() =>
         $"{TransactionsPerSecond:N0} transactions/s{(CpuMicroseconds is { } cpu ? $", {cpu:0.0} µs CPU each" : "")}";
 }

@@ -1,6 +1,6 @@
 namespace Dcp.Bench;
 
-/// <summary>Runs pgbench against every target, at every number of clients and in every mode.</summary>
+/// <summary>Runs pgbench against every target, for every work, mode and number of clients.</summary>
 internal sealed class BenchRunner(BenchOptions options, BenchRun run)
 {
     private const int LongestWarmUpSeconds = 2;
@@ -9,7 +9,7 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
     {
         run.Report("starting PostgreSQL and the poolers");
         await using var peers = await BenchPeers.StartAsync(options, run.Cancellation);
-        if (options.Work != BenchWork.Login)
+        if (!options.HasOnlyLogins)
             run.Report($"loading {options.Scale * 100_000:N0} rows");
         Pgbench pgbench = new(peers.Postgres, options, run.Cancellation);
         await pgbench.InitializeAsync();
@@ -17,14 +17,17 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
         return new BenchReport(run.Started, run.Machine, options, peers.Targets, series, BenchRatio.OfAll(series));
     }
 
-    /// <summary>All rounds of all targets, at each number of clients in each mode.</summary>
+    /// <summary>All rounds of all targets, for each work, mode and number of clients.</summary>
     internal async Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, IReadOnlyList<BenchTarget> targets)
     {
         List<BenchSeries> series = [];
-        foreach (var mode in options.Modes)
+        foreach (var work in options.Works)
         {
-            foreach (var clients in options.Clients)
-                series.AddRange(await CompareAsync(pgbench, targets, mode, clients));
+            foreach (var mode in BenchWork.Modes(work, options.Modes))
+            {
+                foreach (var clients in options.Clients)
+                    series.AddRange(await CompareAsync(pgbench, targets, work, mode, clients));
+            }
         }
 
         return series;
@@ -33,16 +36,17 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
     private async Task<IEnumerable<BenchSeries>> CompareAsync(
         Pgbench pgbench,
         IReadOnlyList<BenchTarget> targets,
+        string work,
         string mode,
         int clients
     )
     {
         Dictionary<string, string> errors = [];
-        var title = $"{mode}, {clients} clients";
+        var title = $"{(options.Works.Count > 1 ? $"{work}, " : "")}{mode}, {clients} clients";
         var samples = await run.CompareAsync(title, targets, options.Rounds, MeasureAsync);
         return targets.Select(
             (target, i) =>
-                new BenchSeries(mode, clients, target.Name, samples[i], errors.GetValueOrDefault(target.Name))
+                new BenchSeries(mode, clients, target.Name, samples[i], errors.GetValueOrDefault(target.Name), work)
         );
 
         async Task<BenchSample?> MeasureAsync(BenchTarget target, int round)
@@ -53,7 +57,7 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
             var seconds = isWarmUp ? Math.Min(LongestWarmUpSeconds, options.Seconds) : options.Seconds;
             try
             {
-                return await pgbench.RunAsync(target, mode, clients, seconds, options.Latency && !isWarmUp);
+                return await pgbench.RunAsync(target, work, mode, clients, seconds, options.Latency && !isWarmUp);
             }
             catch (BenchException e)
             {

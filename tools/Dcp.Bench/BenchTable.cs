@@ -22,12 +22,17 @@ internal static class BenchTable
     {
         WriteConditions(console, report.Machine, report.Targets);
         var options = report.Options;
+        var work = options.Works is [var only] ? only : $"{options.Works.Count} works";
         console.WriteLine(
-            $"{(options.Work == BenchWork.Login ? "logins alone" : $"pgbench, {options.Work}, scale {options.Scale}")}, {options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
+            $"{(options.HasOnlyLogins ? "logins alone" : $"pgbench, {work}, scale {options.Scale}")}, {options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
                 + $"auth {options.Auth}{(options.Tls ? ", TLS to the pooler" : "")}{(options.ServerTls ? ", TLS to the database" : "")}{(options.Connect ? ", a connection for each transaction" : "")}"
+                + (options.Delay is { } delay ? $", {delay} ms added to each round trip to the database" : "")
                 + $"{(options.Rate is { } rate ? $", open loop at {rate} transactions/s" : "")}; median (range)"
         );
-        WriteSeries(console, report.Series, report.Ratios, options.Latency);
+        if (options.Works.Count > 1)
+            WorksTable.Write(console, report.Series, report.Ratios);
+        else
+            WriteSeries(console, report.Series, report.Ratios, options.Latency);
     }
 
     internal static void WriteConditions(IAnsiConsole console, BenchMachine machine, IEnumerable<BenchTarget> targets)
@@ -75,6 +80,7 @@ internal static class BenchTable
             console.WriteLine(
                 $"dcp / {ratio.Peer}, {Where(ratio.Mode, ratio.Clients)}: CPU per transaction {ratio.Cpu.Format("0.00")}, "
                     + $"throughput {ratio.Throughput.Format("0.00")}"
+                    + (ratio.TotalCpu is { } total ? $", CPU with the database's {total.Format("0.00")}" : "")
             );
         }
 

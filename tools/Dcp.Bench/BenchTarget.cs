@@ -13,8 +13,10 @@ internal sealed record BenchTarget(string Name, string Version, int Port, int? P
     public IReadOnlyList<int> MorePids { get; init; } = [];
 
     /// <summary>CPU time that its processes have used, user and system, in microseconds.</summary>
-    internal double ReadCpu() =>
-        Pid is { } pid ? MorePids.Append(pid).Sum(TicksOfTree) / ProcFiles.TicksPerSecond * 1_000_000 : 0;
+    internal double ReadCpu() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadCpuOf) : 0;
+
+    /// <summary>CPU time that a process and its children have used, in microseconds.</summary>
+    internal static double ReadCpuOf(int pid) => TicksOfTree(pid) / ProcFiles.TicksPerSecond * 1_000_000;
 
     public override string ToString() => Name;
 

@@ -8,6 +8,9 @@ internal static class BenchWork
     /// <summary>No transaction, but what comes before the first (<see cref="LoginClients"/>).</summary>
     internal const string Login = "login";
 
+    /// <summary>Stands for every <see cref="Habit"/>.</summary>
+    internal const string Habits = "habits";
+
     /// <summary>A pgbench script, and the SQL that prepares the database for it.</summary>
     private sealed record Script(string Sql, string? Preparation = null);
 
@@ -28,14 +31,26 @@ internal static class BenchWork
         ),
     };
 
-    internal static readonly string[] Names = [Select, .. s_scripts.Keys, Login];
+    internal static readonly string[] Names = [Select, .. s_scripts.Keys, Login, Habits, .. HabitNames];
+
+    private static IEnumerable<string> HabitNames => Habit.All.Select(habit => habit.Name);
+
+    /// <summary>The works that some of <see cref="Names"/> stand for, each once.</summary>
+    internal static string[] Expand(IEnumerable<string> names) =>
+        [.. names.SelectMany(name => name == Habits ? HabitNames : [name]).Distinct()];
+
+    /// <summary>A habit has its own protocol mode. Other works run in the modes that the user chose.</summary>
+    internal static IReadOnlyList<string> Modes(string work, IReadOnlyList<string> chosen) =>
+        Habit.Find(work) is { } habit ? [habit.Mode] : chosen;
 
     /// <summary>SQL to run once before it, if any.</summary>
-    internal static string? Preparation(string work) => s_scripts.GetValueOrDefault(work)?.Preparation;
+    internal static string? Preparation(string work) =>
+        Habit.Find(work)?.Schema ?? s_scripts.GetValueOrDefault(work)?.Preparation;
 
     /// <summary>pgbench's arguments for it.</summary>
     internal static async Task<IReadOnlyList<string>> ArgumentsAsync(
         string work,
+        int scale,
         string directory,
         CancellationToken cancellation
     )
@@ -43,7 +58,7 @@ internal static class BenchWork
         if (work == Select)
             return ["-S"];
         var path = Path.Combine(directory, $"{work}.sql");
-        await File.WriteAllTextAsync(path, s_scripts[work].Sql, cancellation);
-        return ["-f", path];
+        await File.WriteAllTextAsync(path, Habit.Find(work)?.Script ?? s_scripts[work].Sql, cancellation);
+        return ["-f", path, .. Habit.Variables(scale)];
     }
 }

@@ -19,7 +19,12 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
 
     /// <returns>A login counts as a transaction.</returns>
     /// <exception cref="BenchException">One was refused.</exception>
-    internal async Task<PgbenchOutput> RunAsync(int port, int clients, int seconds, CancellationToken cancellation)
+    internal async Task<PgbenchOutput> RunAsync(
+        BenchTarget target,
+        int clients,
+        int seconds,
+        CancellationToken cancellation
+    )
     {
         var begin = Stopwatch.GetTimestamp();
         var end = begin + (seconds * Stopwatch.Frequency);
@@ -30,7 +35,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
                 .Range(0, clients)
                 .Select(_ =>
                     Task.Factory.StartNew(
-                        () => Repeat(port, end, cancellation),
+                        () => Repeat(target, end, cancellation),
                         cancellation,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
@@ -42,7 +47,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         return new PgbenchOutput(total, 0, total / took.TotalSeconds, clients * took.TotalMilliseconds / total);
     }
 
-    private long Repeat(int port, long end, CancellationToken cancellation)
+    private long Repeat(BenchTarget target, long end, CancellationToken cancellation)
     {
         var buffer = new byte[16 * 1024];
         ArrayBufferWriter<byte> output = new();
@@ -52,7 +57,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
             while (Stopwatch.GetTimestamp() < end)
             {
                 cancellation.ThrowIfCancellationRequested();
-                LogIn(port, buffer, output);
+                LogIn(target, buffer, output);
                 count++;
             }
         }
@@ -64,13 +69,13 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         return count;
     }
 
-    private void LogIn(int port, byte[] buffer, ArrayBufferWriter<byte> output)
+    private void LogIn(BenchTarget target, byte[] buffer, ArrayBufferWriter<byte> output)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.Connect(postgres.Host, port);
+        socket.Connect(postgres.Host, target.Port);
 
         // The database has none here.
-        using Stream stream = tls && port != postgres.Port ? Encrypt(socket, buffer) : new NetworkStream(socket);
+        using Stream stream = tls && target.Pid is not null ? Encrypt(socket, buffer) : new NetworkStream(socket);
         using MessageAssembler messages = new(buffer.Length);
         BackendLogin login = new(ServerCredentials.FromPassword(postgres.User, postgres.UserPassword), _keys);
         output.ResetWrittenCount();

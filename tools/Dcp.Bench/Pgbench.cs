@@ -11,32 +11,41 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
 
     private readonly LoginClients _logins = new(postgres, options.Tls);
 
-    /// <summary>Creates everything that the script needs.</summary>
+    /// <summary>Creates everything that the scripts need.</summary>
     /// <exception cref="BenchException">pgbench failed.</exception>
     public async Task InitializeAsync()
     {
-        if (options.Work == BenchWork.Login)
+        if (options.HasOnlyLogins)
             return;
-        await RunAsync(postgres.Port, "-i", "-q", "-s", $"{options.Scale}");
-        if (BenchWork.Preparation(options.Work) is not { } sql)
-            return;
+        await RunAsync(postgres.Port, tls: false, "-i", "-q", "-s", $"{options.Scale}");
         using PgbenchFiles files = new();
         var script = Path.Combine(files.Directory, "prepare.sql");
-        await File.WriteAllTextAsync(script, sql, cancellation);
-        await RunAsync(postgres.Port, "-n", "-t", "1", "-f", script);
+        foreach (var sql in options.Works.Select(BenchWork.Preparation).OfType<string>())
+        {
+            await File.WriteAllTextAsync(script, sql, cancellation);
+            await RunAsync(postgres.Port, tls: false, "-n", "-t", "1", "-f", script);
+        }
     }
 
     /// <summary>One run of the script, or of logins.</summary>
     /// <exception cref="BenchException">pgbench's complaint, or the reason why a login failed.</exception>
-    public async Task<BenchSample> RunAsync(BenchTarget target, string mode, int clients, int seconds, bool latency)
+    public async Task<BenchSample> RunAsync(
+        BenchTarget target,
+        string work,
+        string mode,
+        int clients,
+        int seconds,
+        bool latency
+    )
     {
         using PgbenchFiles files = new();
-        var before = target.ReadCpu();
+        var (before, databaseBefore) = (target.ReadCpu(), BenchTarget.ReadCpuOf(postgres.Pid));
         var report =
-            options.Work == BenchWork.Login
-                ? await _logins.RunAsync(target.Port, clients, seconds, cancellation)
-                : PgbenchOutput.Parse(await RunScriptAsync(target.Port, mode, clients, seconds, latency, files));
+            work == BenchWork.Login
+                ? await _logins.RunAsync(target, clients, seconds, cancellation)
+                : PgbenchOutput.Parse(await RunScriptAsync(target, work, mode, clients, seconds, latency, files));
         var cpu = target.ReadCpu() - before;
+        var databaseCpu = BenchTarget.ReadCpuOf(postgres.Pid) - databaseBefore;
 
         // Without a single transaction the report has no rate.
         if (report is null)
@@ -50,12 +59,14 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
             target.Pid is null ? null : cpu / report.Transactions,
             percentiles?.P50,
             percentiles?.P99,
-            percentiles?.Longest
+            percentiles?.Longest,
+            databaseCpu / report.Transactions
         );
     }
 
     private async Task<string> RunScriptAsync(
-        int port,
+        BenchTarget target,
+        string work,
         string mode,
         int clients,
         int seconds,
@@ -63,7 +74,10 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         PgbenchFiles files
     )
     {
-        List<string> arguments = [.. await BenchWork.ArgumentsAsync(options.Work, files.Directory, cancellation)];
+        List<string> arguments =
+        [
+            .. await BenchWork.ArgumentsAsync(work, options.Scale, files.Directory, cancellation),
+        ];
         var threads = Math.Min(clients, s_mostThreads);
         arguments.AddRange($"-n -M {mode} -c {clients} -j {threads} -T {seconds}".Split(' '));
         if (options.Connect)
@@ -72,20 +86,20 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
             arguments.AddRange(["-R", $"{rate}"]);
         if (latency)
             arguments.AddRange(["-l", $"--log-prefix={files.Prefix}"]);
-        return await RunAsync(port, arguments);
+
+        // The database has no TLS here.
+        return await RunAsync(target.Port, options.Tls && target.Pid is not null, arguments);
     }
 
     /// <returns>pgbench's output.</returns>
-    private async Task<string> RunAsync(int port, params IEnumerable<string> arguments)
+    private async Task<string> RunAsync(int port, bool tls, params IEnumerable<string> arguments)
     {
         ProcessStartInfo info = new(
             Path.Combine(postgres.ProgramDirectory, "pgbench"),
             [.. arguments, "-h", postgres.Host, "-p", $"{port}", "-U", postgres.User, postgres.Database]
         );
         info.Environment["PGPASSWORD"] = postgres.UserPassword;
-
-        // The database has no TLS here.
-        info.Environment["PGSSLMODE"] = options.Tls && port != postgres.Port ? "require" : "disable";
+        info.Environment["PGSSLMODE"] = tls ? "require" : "disable";
         var (exitCode, output, error) = await ExternalProgram.RunAsync(info, cancellation);
         return exitCode == 0 ? output : throw new BenchException(Complaint(error));
     }

@@ -54,7 +54,13 @@ internal static class Poolers
     }
 
     /// <summary>A pooler with the values for this comparison and this database.</summary>
-    internal static BenchProgram For(this BenchProgram pooler, BenchOptions options, ScratchPostgres postgres) =>
+    /// <param name="port">Overrides the database's port.</param>
+    internal static BenchProgram For(
+        this BenchProgram pooler,
+        BenchOptions options,
+        ScratchPostgres postgres,
+        int? port = null
+    ) =>
         pooler with
         {
             Tls = options.Tls,
@@ -62,7 +68,7 @@ internal static class Poolers
             {
                 ["database"] = postgres.Database,
                 ["database_host"] = postgres.Host,
-                ["database_port"] = $"{postgres.Port}",
+                ["database_port"] = $"{port ?? postgres.Port}",
                 ["user"] = postgres.User,
                 ["password"] = postgres.UserPassword,
                 ["pool_size"] = $"{options.Pool}",

@@ -44,20 +44,28 @@ internal static class BenchCommand
     {
         verb.Numbers("--clients", [16, 200], "Numbers of clients, one series each", (o, v) => o with { Clients = v });
         string[] modes = ["simple", "extended", "prepared"];
-        verb.Words("--mode", ["simple"], modes, "pgbench's protocol modes", (o, v) => o with { Modes = v });
+        verb.Words("--mode", ["simple"], modes, "pgbench's protocol modes, except for habits", (o, v) =>
+            o with
+            {
+                Modes = v,
+            }
+        );
         string[] targets = [.. s_targets, BenchOptions.DcpByOpenSsl];
         verb.Words("--targets", s_targets, targets, "What to compare", (o, v) => o with { Targets = v });
         verb.Number("--rounds", 5, "Runs of each target, in alternating order.", (o, v) => o with { Rounds = v });
         verb.Number("--seconds", 5, "Length of one run.", (o, v) => o with { Seconds = v });
         verb.Number("--pool-size", 16, "Server connections of each pooler.", (o, v) => o with { Pool = v });
         verb.Number("--scale", 10, "pgbench's scale: 100,000 rows each.", (o, v) => o with { Scale = v });
-        verb.Word(
+        verb.Words(
             "--work",
+            [BenchWork.Select],
             BenchWork.Names,
             "What a transaction does: select (pgbench -S), rows (a result of 10 MB), or what it leaves in the session: "
                 + "set (SET and RESET), discard (DISCARD ALL), function (one that sets a tenant). "
-                + "login: no transaction, but a client that logs in and leaves.",
-            (o, v) => o with { Work = v }
+                + "login: no transaction, but a client that logs in and leaves. "
+                + "habits: all works listed after it, which send what common drivers and frameworks send, each in its "
+                + "own mode. Several works give one table of ratios",
+            (o, v) => o with { Works = BenchWork.Expand(v) }
         );
     }
 
@@ -74,6 +82,12 @@ internal static class BenchCommand
             null,
             "Open loop: so many transactions are begun a second, whatever the answers do; with percentiles.",
             (o, v) => o with { Rate = v, Latency = true }
+        );
+        verb.Number(
+            "--delay",
+            null,
+            "Milliseconds that a relay adds to each round trip to the database, for all targets.",
+            (o, v) => o with { Delay = v }
         );
         verb.Flag("--tls", "TLS between pgbench and the poolers.", o => o with { Tls = true });
         verb.Flag("--server-tls", "TLS between PgBouncer or dcp and the database.", o => o with { ServerTls = true });

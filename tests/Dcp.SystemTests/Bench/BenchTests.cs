@@ -95,6 +95,18 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
+    public async Task A_habit_runs_in_its_own_mode_and_through_a_delay()
+    {
+        var result = await BenchAsync([
+            .. $"--work call --delay 1 --targets dcp --clients 2 --rounds 1 --seconds {Seconds} --scale 1".Split(' '),
+        ]);
+
+        result.EnsureSuccess();
+        Assert.Contains("1 ms added to each round trip", result.Output, StringComparison.Ordinal);
+        Assert.Matches("extended +2 +dcp +[1-9]", result.Output);
+    }
+
+    [Fact]
     public async Task A_comparison_with_HAProxy_reports_every_part_it_was_asked_for()
     {
         var file = Path.Combine(_scratch, "balancer.json");

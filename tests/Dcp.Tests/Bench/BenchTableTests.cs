@@ -38,10 +38,32 @@ public sealed class BenchTableTests
         );
     }
 
-    private static string Write(BenchSeries dcp, BenchSeries pgbouncer)
+    [Fact]
+    public void Several_works_get_a_row_of_ratios_each()
+    {
+        var sample = Fast with { CpuMicroseconds = 10, DatabaseCpuMicroseconds = 70 };
+        var slow = sample with { TransactionsPerSecond = 2500, CpuMicroseconds = 20, DatabaseCpuMicroseconds = 220 };
+
+        var text = Write(
+            new("simple", 16, "dcp", [sample], null, "plain"),
+            new("simple", 16, "pgbouncer", [sample], null, "plain"),
+            new("simple", 16, "dcp", [slow], null, "own-name"),
+            new("simple", 16, "pgbouncer", [sample], null, "own-name"),
+            new("simple", 16, "dcp", [sample], null, "do-block"),
+            new("simple", 16, "pgbouncer", [], "refused", "do-block")
+        );
+
+        Assert.Matches(@"own-name\* +simple +16 +2,500 +10,000 +0.25 \S+ +2.00 \S+ +3.00 \(3.00-3.00\)", text);
+        Assert.Matches("do-block +simple +16 +10,000 +ended +- +- +-", text);
+        Assert.Contains("lowest throughput: 0.25 of pgbouncer's (own-name)", text, StringComparison.Ordinal);
+        Assert.Contains("pgbouncer, do-block, simple, 16 clients: refused", text, StringComparison.Ordinal);
+    }
+
+    private static string Write(params BenchSeries[] series)
     {
         BenchOptions options = new()
         {
+            Works = [.. series.Select(one => one.Work).Distinct()],
             Clients = [16],
             Modes = ["simple"],
             Targets = ["dcp", "pgbouncer"],
@@ -52,14 +74,13 @@ public sealed class BenchTableTests
             Auth = "trust",
             Latency = true,
         };
-        var ratio = BenchRatio.Of(dcp, pgbouncer);
         BenchReport report = new(
             DateTimeOffset.UnixEpoch,
             BenchMachine.Read(),
             options,
             [new("dcp", "dcp 1", 1, 1)],
-            [dcp, pgbouncer],
-            ratio is null ? [] : [ratio]
+            series,
+            BenchRatio.OfAll(series)
         );
         using StringWriter writer = new();
         var console = AnsiConsole.Create(

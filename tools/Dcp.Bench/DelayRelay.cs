@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+
+namespace Dcp.Bench;
+
+/// <summary>
+/// A TCP relay that delays all data, like a network between two hosts. Data that arrives while earlier data waits is
+/// delayed no longer than that. Each direction has a thread, because .NET's timers are too coarse for a millisecond.
+/// </summary>
+internal sealed partial class DelayRelay : IDisposable
+{
+    private const int ChunkBytes = 64 * 1024;
+
+    /// <summary>Chunks in flight in one direction. Beyond that the sender has to wait.</summary>
+    private const int MostChunks = 256;
+
+    private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly int _targetPort;
+    private readonly TimeSpan _oneWay;
+
+    /// <param name="roundTrip">Each direction gets half of it.</param>
+    internal DelayRelay(int targetPort, TimeSpan roundTrip)
+    {
+        (_targetPort, _oneWay) = (targetPort, roundTrip / 2);
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Listen(1024);
+        Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
+        _ = OnThreadAsync(Accept);
+    }
+
+    internal int Port { get; }
+
+    /// <summary>Stops accepting. Open connections end when their two sides close.</summary>
+    public void Dispose() => _listener.Dispose();
+
+    private static Task OnThreadAsync(Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void Accept()
+    {
+        try
+        {
+            while (true)
+                _ = RelayAsync(_listener.Accept());
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The relay was disposed.
+        }
+    }
+
+    private async Task RelayAsync(Socket accepted)
+    {
+        using var client = accepted;
+        using Socket target = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            client.NoDelay = target.NoDelay = true;
+            target.Connect(IPAddress.Loopback, _targetPort);
+            await Task.WhenAll(
+                OnThreadAsync(() => Forward(client, target)),
+                OnThreadAsync(() => Forward(target, client))
+            );
+        }
+        catch (SocketException)
+        {
+            // One side is gone, so both are closed.
+        }
+    }
+
+    private void Forward(Socket from, Socket to)
+    {
+        Queue<(long Arrival, byte[] Bytes)> inFlight = new();
+        var buffer = new byte[ChunkBytes];
+        var isOpen = true;
+        while (isOpen || inFlight.Count > 0)
+        {
+            TimeSpan? wait = inFlight.TryPeek(out var next) ? _oneWay - Stopwatch.GetElapsedTime(next.Arrival) : null;
+            if (wait <= TimeSpan.Zero)
+            {
+                to.Send(inFlight.Dequeue().Bytes);
+            }
+            else if (WaitToRead(isOpen && inFlight.Count < MostChunks ? from : null, wait))
+            {
+                // A reset reads as 0 bytes, and is passed on as a close.
+                var length = from.Receive(buffer, SocketFlags.None, out _);
+                isOpen = length > 0;
+                inFlight.Enqueue((Stopwatch.GetTimestamp(), buffer[..length]));
+            }
+        }
+
+        to.Shutdown(SocketShutdown.Send);
+    }
+
+    /// <summary><see cref="Socket.Poll(TimeSpan, SelectMode)"/> with a limit finer than a millisecond.</summary>
+    /// <param name="socket">Null to only wait.</param>
+    /// <param name="limit">Null for none.</param>
+    private static unsafe bool WaitToRead(Socket? socket, TimeSpan? limit)
+    {
+        const short PollIn = 1;
+        PollRequest request = new((int)(socket?.Handle ?? -1), PollIn, 0);
+        var (seconds, ticks) = Math.DivRem(limit?.Ticks ?? 0, TimeSpan.TicksPerSecond);
+        var time = stackalloc long[] { seconds, ticks * TimeSpan.NanosecondsPerTick };
+        return Poll(&request, 1, limit is null ? null : time, null) > 0;
+    }
+
+    [LibraryImport("libc", EntryPoint = "ppoll")]
+    private static unsafe partial int Poll(PollRequest* requests, nuint count, long* limit, void* signals);
+
+    /// <summary>Linux's <c>struct pollfd</c>.</summary>
+    private readonly record struct PollRequest(int Descriptor, short Events, short Happened);
+}

@@ -1,0 +1,148 @@
+namespace Dcp.Bench;
+
+/// <summary>
+/// One unit of work as a common driver or framework sends it, on pgbench's tables. This file uses no other type of the
+/// project, so that tests can link it.
+/// </summary>
+/// <param name="Mode">pgbench's <c>-M</c>.</param>
+/// <param name="Statements">Lines of a pgbench script. They may use <c>:aid</c> and <c>:tenant</c>.</param>
+/// <param name="Schema">SQL to run once after <c>pgbench -i</c>, if any.</param>
+internal sealed record Habit(string Name, string Mode, string Statements, string? Schema = null)
+{
+    private const string Simple = "simple";
+    private const string Extended = "extended";
+    private const string Prepared = "prepared";
+    private const string Read = "SELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n";
+
+    internal static IReadOnlyList<Habit> All { get; } = [.. Reads(), .. Resets(), .. Settings(), .. Routines()];
+
+    /// <summary>Later statements depend on session state, which PgBouncer passes on to other clients.</summary>
+    internal bool LeavesState { get; private init; }
+
+    /// <summary>The whole script. pgbench needs <see cref="Variables"/> for it.</summary>
+    internal string Script => "\\set aid random(1, 100000 * :scale)\n\\set tenant random(1, 50)\n" + Statements;
+
+    /// <summary>pgbench's arguments that define the variables of every script.</summary>
+    internal static string[] Variables(int scale) => ["-D", $"scale={scale}", "-D", "configured=0"];
+
+    internal static Habit? Find(string name) => All.FirstOrDefault(habit => habit.Name == name);
+
+    private static Habit[] Reads() =>
+        [
+            new("plain", Simple, Read),
+            new("extended", Extended, Read),
+            new("prepared", Prepared, Read),
+            new(
+                "long-text",
+                Simple,
+                $"SELECT count(*) FROM pgbench_branches WHERE bid::text IN ('{new string('x', 40_000)}', '1');\n"
+            ),
+        ];
+
+    /// <summary>The pools of Npgsql and asyncpg reset a connection between two uses.</summary>
+    private static Habit[] Resets() =>
+        [
+            new("discard-all", Extended, "DISCARD ALL;\n" + Read),
+            new(
+                "asyncpg-reset",
+                Simple,
+                Read + "SELECT pg_advisory_unlock_all()\\; CLOSE ALL\\; UNLISTEN *\\; RESET ALL;\n"
+            ),
+        ];
+
+    private static Habit[] Settings() =>
+        [
+            new(
+                "set-local",
+                Extended,
+                "BEGIN;\n"
+                    + "SELECT set_config('search_path', 'public', true), set_config('app.claims', :tenant::text, true);\n"
+                    + Read
+                    + "COMMIT;\n"
+            ),
+            Stateful("schema-per-tenant", Simple, "SET search_path = t:tenant, public;\n" + Read + Read + Read),
+            Stateful(
+                "tenant-setting",
+                Extended,
+                "SELECT set_config('app.tenant', :tenant::text, false);\n" + Read + Read + Read
+            ),
+            Stateful(
+                "tenant-function",
+                Extended,
+                "SELECT set_tenant(:tenant);\n" + Read,
+                """
+                CREATE FUNCTION set_tenant(tenant int) RETURNS void LANGUAGE plpgsql
+                AS $$ BEGIN PERFORM set_config('app.tenant', tenant::text, false); END $$;
+                """
+            ),
+            Stateful(
+                "own-name",
+                Simple,
+                """
+                \if :configured = 0
+                SET application_name = 'worker:client_id';
+                SET statement_timeout = '30s';
+                SET lock_timeout = '5s';
+                \set configured 1
+                \endif
+
+                """ + Read
+            ),
+            Stateful("set-and-reset", Simple, "SET statement_timeout = '5s';\n" + Read + "RESET statement_timeout;\n"),
+        ];
+
+    private static Habit[] Routines() =>
+        [
+            new(
+                "procedure",
+                Prepared,
+                "SELECT balance_of(:aid);\n",
+                """
+                CREATE FUNCTION balance_of(account int) RETURNS int LANGUAGE plpgsql AS $$
+                DECLARE balance int;
+                BEGIN SELECT abalance INTO balance FROM pgbench_accounts WHERE aid = account; RETURN balance; END $$;
+                """
+            ),
+            new(
+                "dynamic-sql",
+                Prepared,
+                "SELECT balance_in('pgbench_accounts', :aid);\n",
+                """
+                CREATE FUNCTION balance_in(accounts text, account int) RETURNS int LANGUAGE plpgsql AS $$
+                DECLARE balance int;
+                BEGIN
+                    EXECUTE format('SELECT abalance FROM %I WHERE aid = $1', accounts) INTO balance USING account;
+                    RETURN balance;
+                END $$;
+                """
+            ),
+            new(
+                "audited-insert",
+                Prepared,
+                "INSERT INTO orders (account) VALUES (:aid) RETURNING id;\n",
+                """
+                CREATE TABLE orders (id bigserial PRIMARY KEY, account int);
+                CREATE TABLE orders_log (id bigint, account int);
+                CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$
+                BEGIN
+                    EXECUTE format('INSERT INTO %I SELECT ($1).*', TG_TABLE_NAME || '_log') USING NEW;
+                    RETURN NEW;
+                END $$;
+                CREATE TRIGGER audit AFTER INSERT ON orders FOR EACH ROW EXECUTE FUNCTION audit();
+                """
+            ),
+            new(
+                "call",
+                Extended,
+                "CALL touch(:aid);\n",
+                """
+                CREATE PROCEDURE touch(account int) LANGUAGE plpgsql
+                AS $$ BEGIN PERFORM abalance FROM pgbench_accounts WHERE aid = account; END $$;
+                """
+            ),
+            new("do-block", Simple, "DO $$ BEGIN PERFORM abalance FROM pgbench_accounts WHERE aid = :aid; END $$;\n"),
+        ];
+
+    private static Habit Stateful(string name, string mode, string statements, string? schema = null) =>
+        new(name, mode, statements, schema) { LeavesState = true };
+}
