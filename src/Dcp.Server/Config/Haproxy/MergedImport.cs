@@ -20,6 +20,9 @@ public sealed class MergedImport
     /// <summary>The frontends whose servers are PgBouncers.</summary>
     private readonly List<ImportedFrontend> _toPoolers;
 
+    /// <summary>The frontends that stay, because an entry in their place could let more clients in.</summary>
+    private readonly HashSet<ImportedFrontend> _kept = [];
+
     private readonly HashSet<ImportedFrontend> _replaced = [];
     private readonly HashSet<string> _names;
     private readonly HashSet<string> _advice = [];
@@ -32,6 +35,18 @@ public sealed class MergedImport
         _toPoolers = frontends.FindAll(frontend =>
             LeadsToPoolers(frontend) && !config.Entries.Any(entry => LeadsTo(entry, frontend))
         );
+        foreach (var frontend in frontends)
+        {
+            if (WhyKept(frontend) is not { } why)
+                continue;
+            _kept.Add(frontend);
+            _problems.Warning(
+                new Position(haproxy, frontend.Line),
+                $"{frontend.Name} stays a frontend, without pooling: {why}"
+            );
+        }
+
+        _toPoolers.RemoveAll(_kept.Contains);
     }
 
     /// <summary>Reads both files. The text is null exactly when a problem is an error.</summary>
@@ -76,6 +91,31 @@ public sealed class MergedImport
             select new ImportedFrontend(section.Key, line?.Number ?? 0, [.. section]);
     }
 
+    /// <summary>
+    /// The reason why dcp's own login at the frontend's addresses could be weaker than the present one; null if there
+    /// is none.
+    /// </summary>
+    private string? WhyKept(ImportedFrontend frontend)
+    {
+        var type = _config.Pooler.AuthType;
+        var hasOpenRule = type == AuthType.Hba && frontend.Binds.Any(bind => _config.Hba.AsksNoSecret(bind.IsUnix));
+        // PgBouncer has seen HAProxy's address. With the clients' own addresses, other rules may match.
+        if (_toPoolers.Contains(frontend))
+            return hasOpenRule ? "a rule of auth_hba_file could let its clients in without a password" : null;
+        var ways = _frontends.FindAll(other => other.Servers.SequenceEqual(frontend.Servers));
+        var entries = _config.Entries.Where(entry => ways.Exists(way => LeadsTo(entry, way))).ToList();
+        if (entries.Count == 0)
+            return null;
+        const string now = "the database checks its clients now, and";
+        if (type is AuthType.Trust or AuthType.Any)
+            return $"{now} this auth_type would let them in without a password";
+        if (hasOpenRule)
+            return $"{now} a rule of auth_hba_file could let them in without a password";
+        return entries.Find(entry => entry.User is not null) is { } forced
+            ? $"{now} the entry {forced.Name} would give them all the rights of user {forced.User}"
+            : null;
+    }
+
     /// <summary>The text of the pgbouncer.ini with its new entries.</summary>
     private string Merge(string file, string text)
     {
@@ -94,7 +134,7 @@ public sealed class MergedImport
                 more.Append(more.Length == 0 ? "\n[databases]\n" : "").AppendJoin('\n', entries).Append('\n');
         }
 
-        if (_replaced.Count == 0)
+        if (_replaced.Count + _kept.Count == 0)
             _problems.Warning(
                 new Position(_haproxy, 0),
                 "no entry of [databases] leads to HAProxy, and HAProxy does not lead to listen_port: its frontends "
@@ -133,17 +173,18 @@ public sealed class MergedImport
             return [entry];
         }
 
-        _advice.Add(
-            behind is null
-                ? "the databases are asked from this host now: their pg_hba.conf has to let it in"
-                : "clients of HAProxy's ports log in to dcp now: auth_file has to have their users, and [databases] "
-                    + "their databases"
-        );
+        if (!ways.TrueForAll(_kept.Contains))
+            _advice.Add(
+                behind is null
+                    ? "the databases are asked from this host now: their pg_hba.conf has to let it in"
+                    : "clients of HAProxy's ports log in to dcp now: auth_file has to have their users, and [databases] "
+                        + "their databases"
+            );
         List<ImportedEntry> entries = [];
         foreach (var alike in ways.GroupBy(way => ways.Find(way.IsLike)!).OrderBy(alike => !alike.Contains(first)))
         {
             var isFirst = alike.Contains(first);
-            if (!isFirst && alike.Any(way => HasOther(entry.Config, way)))
+            if (!isFirst && (alike.All(_kept.Contains) || alike.Any(way => HasOther(entry.Config, way))))
                 continue;
             var own = isFirst ? entry : entry.Named(NewName(entry.Name, alike.Key));
             SetHosts(own, alike.Key, behind is null ? entry.Config.Ports[0] : null);
@@ -182,7 +223,7 @@ public sealed class MergedImport
     private void Listen(ImportedEntry entry, IReadOnlyList<ImportedFrontend> frontends, bool isFirst)
     {
         List<BindAddress> binds = [];
-        foreach (var frontend in frontends)
+        foreach (var frontend in frontends.Except(_kept))
         {
             _replaced.Add(frontend);
             foreach (var bind in frontend.Binds)

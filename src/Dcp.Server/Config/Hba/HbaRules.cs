@@ -18,6 +18,12 @@ public sealed class HbaRules
     internal bool HasOutsideMethods =>
         _rules.Exists(rule => rule.Method is HbaMethod.Ldap or HbaMethod.Pam or HbaMethod.Gss);
 
+    /// <summary>Some rule lets clients in without a secret: at a Unix socket, or else over TCP.</summary>
+    internal bool AsksNoSecret(bool isUnix) =>
+        _rules.Exists(rule =>
+            rule.Method is HbaMethod.Trust or HbaMethod.Peer && (rule.Connection == HbaConnection.Local) == isUnix
+        );
+
     /// <summary>The files and directories that were read.</summary>
     internal IReadOnlyList<string> Files { get; set; } = [];
 

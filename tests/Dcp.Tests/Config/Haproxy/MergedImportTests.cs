@@ -175,6 +175,46 @@ public sealed class MergedImportTests : IDisposable
     }
 
     [Theory]
+    [InlineData("trust", "", "", true)]
+    [InlineData("any", "user=app", "", true)]
+    [InlineData("hba", "", "host all all 10.0.0.0/8 trust", true)]
+    [InlineData("scram-sha-256", "user=owner password=secret", "", true)]
+    [InlineData("hba", "", "local all all trust", false)]
+    [InlineData("scram-sha-256", "", "host all all all trust", false)]
+    public void A_port_of_the_database_never_gets_a_weaker_login(string type, string keys, string rule, bool stays)
+    {
+        var rules = _folder.Write("hba", $"{rule}\nhost all all all scram-sha-256\n");
+        var (config, _, said) = Merge(
+            $"[databases]\napp = host=127.0.0.1 port=5000 {keys}\nother = host=127.0.0.1 port=5000\n"
+                + $"[pgbouncer]\nauth_type = {type}\nauth_hba_file = {rules}\n",
+            Patroni.Replace("PORT", "5432", StringComparison.Ordinal)
+        );
+
+        Assert.Equal("10.0.0.11,10.0.0.12", config.Databases["app"].Host);
+        Assert.Equal(
+            stays ? (2, 0, 2) : (0, 2, 4),
+            (config.Frontends.Count, config.Addresses.Count, config.Databases.Count)
+        );
+        Assert.Equal(
+            stays,
+            said.Any(text => text.StartsWith("15: primary stays a frontend", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public void Clients_in_front_of_PgBouncer_do_not_come_within_reach_of_a_rule_that_trusts()
+    {
+        var rules = _folder.Write("hba", "host all all 10.0.0.5/32 scram-sha-256\nhost all all 10.0.0.0/8 trust\n");
+        var (config, _, _) = Merge(
+            $"[databases]\napp = host=127.0.0.1\n[pgbouncer]\nauth_type = hba\nauth_hba_file = {rules}\n",
+            Patroni.Replace("PORT", "6432", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(["primary", "standbys"], config.Frontends.Select(frontend => frontend.Name));
+        Assert.Empty(config.Addresses);
+    }
+
+    [Theory]
     [InlineData("[databases]\na = host=x\n", "nonsense", "this is no haproxy.cfg")]
     [InlineData("[nonsense]\n", Patroni, "unknown section [nonsense]")]
     public void A_file_that_cannot_be_read_is_an_error(string pooler, string haproxy, string error)
