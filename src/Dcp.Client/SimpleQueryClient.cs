@@ -25,7 +25,8 @@ public sealed class SimpleQueryClient : IDisposable
     private int _start;
     private int _end;
 
-    private SimpleQueryClient(SimpleQuerySettings settings, Stream stream) => (_settings, _stream) = (settings, stream);
+    internal SimpleQueryClient(SimpleQuerySettings settings, Stream stream) =>
+        (_settings, _stream) = (settings, stream);
 
     /// <exception cref="SocketException">The server cannot be reached.</exception>
     /// <exception cref="IOException">The server closes the connection, speaks another protocol, or does not have the
@@ -150,7 +151,7 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    private static async Task<Stream> OpenAsync(SimpleQuerySettings settings, CancellationToken cancellation)
+    internal static async Task<Stream> OpenAsync(SimpleQuerySettings settings, CancellationToken cancellation)
     {
         var endPoint = settings.EndPoint;
         var socket = endPoint switch
@@ -178,7 +179,7 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    private async Task LogInAsync(CancellationToken cancellation)
+    internal async Task SendStartupAsync(CancellationToken cancellation)
     {
         ArrayBufferWriter<byte> output = new();
         FrontendMessages.WriteStartupMessage(
@@ -191,6 +192,19 @@ public sealed class SimpleQueryClient : IDisposable
             ]
         );
         await _stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
+    }
+
+    /// <exception cref="ServerErrorException">The next message is an error, which ends a login.</exception>
+    internal async Task<(BackendCode Type, byte[] Body)> ReadLoginAsync(CancellationToken cancellation)
+    {
+        var (type, body) = await ReadAsync(cancellation).ConfigureAwait(false);
+        return type == BackendCode.ErrorResponse ? throw new ServerErrorException(ReadFields(body)) : (type, body);
+    }
+
+    private async Task LogInAsync(CancellationToken cancellation)
+    {
+        await SendStartupAsync(cancellation).ConfigureAwait(false);
+        ArrayBufferWriter<byte> output = new();
         _login = new(
             _settings.Password is { } password
                 ? ServerCredentials.FromPassword(_settings.User, password)
@@ -198,9 +212,7 @@ public sealed class SimpleQueryClient : IDisposable
         );
         for (var step = LoginStep.Continue; step == LoginStep.Continue; )
         {
-            var (type, body) = await ReadAsync(cancellation).ConfigureAwait(false);
-            if (type == BackendCode.ErrorResponse)
-                throw new ServerErrorException(ReadFields(body));
+            var (type, body) = await ReadLoginAsync(cancellation).ConfigureAwait(false);
             output.ResetWrittenCount();
             step = _login.Receive((byte)type, body, output);
             if (step == LoginStep.Failed)

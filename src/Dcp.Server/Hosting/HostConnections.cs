@@ -1,7 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
-using Dcp.Client;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Secrets;
 
@@ -21,8 +18,6 @@ internal static class HostConnections
         FROM pg_catalog.pg_settings
         WHERE name IN ('max_connections', 'superuser_reserved_connections', 'reserved_connections')
         """;
-
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     /// <param name="asks">Log in to the servers of entries with a user and a password, and query their limit.</param>
     internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, bool asks)
@@ -61,35 +56,17 @@ internal static class HostConnections
 
     private static async Task<(int? Allowed, string? Reason)> AskAsync(DcpConfig config, HostGroup group)
     {
-        foreach (var entry in group.Entries)
-        {
-            if (entry.User is not { } user)
-                continue;
-            if ((entry.Password ?? config.Secrets.Find(user)) is not { Kind: SecretKind.Plain } secret)
-                continue;
-            var target = entry.Targets[0];
-            EndPoint endPoint = target.IsUnix
-                ? SimpleQuerySettings.SocketOf(target.SocketPath)
-                : new DnsEndPoint(target.Host, target.Port);
-            using CancellationTokenSource patience = new(s_patience);
-            try
-            {
-                using var client = await SimpleQueryClient.ConnectAsync(
-                    new SimpleQuerySettings(endPoint, user, entry.DbName, secret.Text, "dcp check"),
-                    patience.Token
-                );
-                var answer = await client.QueryAsync(Question, patience.Token);
-                return answer.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var allowed)
-                    ? (allowed, null)
-                    : (null, "its answer is not a number");
-            }
-            catch (Exception exception)
-                when (exception is IOException or SocketException or ServerErrorException or OperationCanceledException)
-            {
-                return (null, exception is OperationCanceledException ? "no answer within 5 s" : exception.Message);
-            }
-        }
+        if (group.Entries.FirstOrDefault(HasPassword) is not { } asked)
+            return (null, "none of its entries has a user with a password");
+        var (answer, reason, _) = await DirectLogin.AskAsync(config, asked, (client, cancellation) =>
+            client.QueryAsync(Question, cancellation)
+        );
+        return answer?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var allowed)
+            ? (allowed, null)
+            : (null, reason ?? "its answer is not a number");
 
-        return (null, "none of its entries has a user with a password");
+        bool HasPassword(DatabaseConfig entry) =>
+            entry.User is { } user
+            && (entry.PasswordSource.IsSet || (entry.Password ?? config.Secrets.Find(user))?.Kind == SecretKind.Plain);
     }
 }

@@ -25,7 +25,7 @@ internal static class CheckCommand
         };
         Option<bool> ask = new("--ask")
         {
-            Description = "Log in to the databases whose entries have a user, and compare their max_connections.",
+            Description = "Also ask the databases: compare their max_connections and their SCRAM secrets.",
         };
         Command command = new("check", "Check a configuration file and report every problem with its line.")
         {
@@ -87,6 +87,7 @@ internal static class CheckCommand
                 .. StartChecks.Of(config, path),
                 .. VanishedClients.Check(config, path),
                 .. await HostConnections.CheckAsync(config, asks),
+                .. asks ? await ForeignSecrets.CheckAsync(config) : [],
                 .. OfCluster(config),
             ];
 

@@ -11,7 +11,7 @@ internal static class SecretCommand
     {
         Command command = new(
             "secret",
-            "Make a SCRAM-SHA-256 secret of the password on the first line of the input, for auth_file and [web]."
+            "Hash the password on the first line of the input with SCRAM-SHA-256, for [web] and auth_file."
         );
         command.SetAction((_, cancellation) => RunAsync(cancellation));
         return command;
@@ -29,6 +29,10 @@ internal static class SecretCommand
         }
 
         Console.WriteLine(ScramVerifier.Create(Encoding.UTF8.GetBytes(password)));
+        await Console.Error.WriteLineAsync(
+            "dcp: in auth_file, this secret reaches a database only if the database has the same one. Set it there "
+                + "with ALTER ROLE name PASSWORD 'SCRAM-SHA-256$...', or copy rolpassword from pg_authid instead."
+        );
         return ExitCode.Done;
     }
 }

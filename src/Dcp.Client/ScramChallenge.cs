@@ -1,0 +1,49 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Client;
+
+/// <summary>
+/// Begins a login and disconnects before the proof. The server's challenge has the salt of the user's secret, and the
+/// server counts no failed login.
+/// </summary>
+public static class ScramChallenge
+{
+    /// <summary>The codes of AuthenticationSASL and AuthenticationSASLContinue.</summary>
+    private const int Offer = 10,
+        Challenge = 11;
+
+    /// <summary>The server-first-message of RFC 5802; null if the server does not ask for SCRAM.</summary>
+    /// <exception cref="IOException">The server closes the connection, or speaks another protocol.</exception>
+    /// <exception cref="ServerErrorException">The server refuses the user without asking for a password.</exception>
+    public static async Task<string?> AskAsync(SimpleQuerySettings settings, CancellationToken cancellation)
+    {
+        var stream = await SimpleQueryClient.OpenAsync(settings, cancellation).ConfigureAwait(false);
+        using SimpleQueryClient client = new(settings, stream);
+        await client.SendStartupAsync(cancellation).ConfigureAwait(false);
+        var offer = await ReadAsync(Offer).ConfigureAwait(false);
+        if (offer is null)
+            return null;
+        ArrayBufferWriter<byte> output = new();
+        BackendLogin login = new(ServerCredentials.FromPassword(settings.User, "never used"));
+        if (login.Receive((byte)BackendCode.Authentication, offer, output) != LoginStep.Continue)
+            return null;
+        await stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
+        return await ReadAsync(Challenge).ConfigureAwait(false) is { } challenge
+            ? Encoding.ASCII.GetString(challenge.AsSpan(sizeof(int)))
+            : null;
+
+        async Task<byte[]?> ReadAsync(int code)
+        {
+            var (type, body) = await client.ReadLoginAsync(cancellation).ConfigureAwait(false);
+            var isWanted =
+                type == BackendCode.Authentication
+                && body.Length >= sizeof(int)
+                && BinaryPrimitives.ReadInt32BigEndian(body) == code;
+            return isWanted ? body : null;
+        }
+    }
+}

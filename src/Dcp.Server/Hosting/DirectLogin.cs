@@ -1,0 +1,173 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Dcp.Client;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Secrets;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Connects <c>dcp check --ask</c> to the database of an entry. It needs no reactor, and follows server_tls_sslmode as
+/// the entry's servers do.
+/// </summary>
+internal static class DirectLogin
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+
+    /// <param name="Reason">The reason why there is no answer; null if there is one.</param>
+    /// <param name="IsReachable">A host has answered, if only with an error.</param>
+    internal readonly record struct Outcome<T>(T? Answer, string? Reason, bool IsReachable);
+
+    /// <summary>Logs in as the entry's user and asks.</summary>
+    internal static Task<Outcome<T>> AskAsync<T>(
+        DcpConfig config,
+        DatabaseConfig entry,
+        Func<SimpleQueryClient, CancellationToken, Task<T>> ask
+    ) => TryHostsAsync(entry, async target =>
+        {
+            var password = await PasswordAsync(config, entry, target);
+            using CancellationTokenSource patience = new(s_patience);
+            var settings = SettingsOf(config, target, entry.User!, entry.DbName) with { Password = password };
+            using var client = await SimpleQueryClient.ConnectAsync(settings, patience.Token);
+            return await ask(client, patience.Token);
+        });
+
+    /// <summary>Asks for the SCRAM challenge of a user, without a login.</summary>
+    internal static Task<Outcome<string?>> AskChallengeAsync(DcpConfig config, DatabaseConfig entry, string user) =>
+        TryHostsAsync(entry, async target =>
+        {
+            using CancellationTokenSource patience = new(s_patience);
+            var database = IsForMany(entry) ? "postgres" : entry.DbName;
+            return await ScramChallenge.AskAsync(SettingsOf(config, target, user, database), patience.Token);
+        });
+
+    /// <summary>The entry leads to whichever database a client names.</summary>
+    internal static bool IsForMany(DatabaseConfig entry) => SharedEntry.Is(entry.Name) && entry.DbNameAsWritten is null;
+
+    private static async Task<Outcome<T>> TryHostsAsync<T>(DatabaseConfig entry, Func<Target, Task<T>> ask)
+    {
+        string? reason = null;
+        foreach (var target in entry.Targets)
+        {
+            try
+            {
+                return new(await ask(target), null, IsReachable: true);
+            }
+            catch (ServerErrorException refusal)
+            {
+                return new(default, refusal.Message, IsReachable: true);
+            }
+            catch (Exception e) when (e is IOException or SocketException or UnauthorizedAccessException)
+            {
+                reason ??= e.Message;
+            }
+            catch (OperationCanceledException)
+            {
+                reason ??= $"no answer within {s_patience.TotalSeconds} s";
+            }
+        }
+
+        return new(default, reason, IsReachable: false);
+    }
+
+    private static async Task<string?> PasswordAsync(DcpConfig config, DatabaseConfig entry, Target target)
+    {
+        var (source, user) = (entry.PasswordSource, entry.User!);
+        if (source.File is { } pattern && UserFile.Of(pattern, user) is { } file)
+            return (await File.ReadAllTextAsync(file)).TrimEnd('\n', '\r');
+        if (source.Command is { } command && CommandWords.Fill(command, target, entry.DbName, user) is { } words)
+        {
+            var answer = await PasswordCommand.RunAsync(words, source.Limit);
+            return answer.Password ?? throw new IOException($"no password: {answer.Detail}");
+        }
+
+        return (entry.Password ?? config.Secrets.Find(user)) is { Kind: SecretKind.Plain } secret ? secret.Text : null;
+    }
+
+    private static SimpleQuerySettings SettingsOf(DcpConfig config, Target target, string user, string database)
+    {
+        EndPoint endPoint = target.IsUnix
+            ? SimpleQuerySettings.SocketOf(target.SocketPath)
+            : new DnsEndPoint(target.Host, target.Port);
+        return new SimpleQuerySettings(endPoint, user, database, null, "dcp check")
+        {
+            Encrypt =
+                target.IsUnix || config.Pooler.ServerTlsSslMode == SslMode.Disable
+                    ? null
+                    : (stream, cancellation) => EncryptAsync(stream, config.Pooler, target.Host, user, cancellation),
+        };
+    }
+
+    private static async Task<Stream> EncryptAsync(
+        Stream stream,
+        PoolerSettings settings,
+        string host,
+        string user,
+        CancellationToken cancellation
+    )
+    {
+        ArrayBufferWriter<byte> request = new();
+        FrontendMessages.WriteSslRequest(request);
+        await stream.WriteAsync(request.WrittenMemory, cancellation);
+        // Exactly one byte: unencrypted data after it must not be read as if it had arrived through TLS.
+        var answer = new byte[1];
+        await stream.ReadExactlyAsync(answer, cancellation);
+        if (answer[0] != (byte)'S')
+            return settings.ServerTlsSslMode is SslMode.Allow or SslMode.Prefer
+                ? stream
+                : throw new IOException("the server has no TLS, and server_tls_sslmode requires it");
+        SslStream encrypted = new(stream);
+        try
+        {
+            await encrypted.AuthenticateAsClientAsync(OptionsOf(settings, host, user), cancellation);
+            return encrypted;
+        }
+        catch (Exception e) when (e is AuthenticationException or CryptographicException)
+        {
+            await encrypted.DisposeAsync();
+            throw new IOException($"TLS: {e.Message}", e);
+        }
+    }
+
+    private static SslClientAuthenticationOptions OptionsOf(PoolerSettings settings, string host, string user)
+    {
+        var forgiven = settings.ServerTlsSslMode switch
+        {
+            SslMode.VerifyFull => SslPolicyErrors.None,
+            SslMode.VerifyCa => SslPolicyErrors.RemoteCertificateNameMismatch,
+            _ => ~SslPolicyErrors.None,
+        };
+        X509ChainPolicy policy = new()
+        {
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        if (TlsSetup.Given(settings.ServerTlsCaFile) is { } authorities)
+        {
+            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+            policy.CustomTrustStore.ImportFromPemFile(authorities);
+        }
+
+        return new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            CertificateChainPolicy = policy,
+            RemoteCertificateValidationCallback = (_, _, _, errors) => (errors & ~forgiven) == SslPolicyErrors.None,
+            ClientCertificateContext = FileOf(settings.ServerTlsCertFile) is { } own
+                ? new TlsFiles { Certificate = own, Key = FileOf(settings.ServerTlsKeyFile) }
+                    .LoadCertificate()
+                    .Value
+                : null,
+        };
+
+        string? FileOf(string setting) => setting.Length == 0 ? null : UserFile.Of(setting, user);
+    }
+}

@@ -1,0 +1,48 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Secure;
+
+/// <summary><c>dcp check --ask</c> sends a password only where the entry's servers would send it.</summary>
+public sealed class CheckEncryptionTests(PostgresFixture postgres)
+{
+    [Fact]
+    public async Task A_server_without_the_required_TLS_gets_no_login()
+    {
+        var said = await AskAsync(postgres.Server, "127.0.0.1", ("server_tls_sslmode", "require"));
+
+        Assert.Contains("the server has no TLS", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_certificate_is_verified_as_the_mode_says()
+    {
+        using CertificateFiles files = new();
+        using CertificateFiles others = new();
+        await using var server = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                Hba = [$"host all {Users.Admin} 127.0.0.1/32 trust", "hostssl all all 127.0.0.1/32 scram-sha-256"],
+                Settings = await files.IssueForServerAsync("localhost"),
+            }
+        );
+
+        Assert.DoesNotContain(
+            "cannot ask",
+            await WithAsync("localhost", "verify-full", files),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("cannot ask", await WithAsync("127.0.0.1", "require", others), StringComparison.Ordinal);
+        Assert.Contains(": TLS: ", await WithAsync("127.0.0.1", "verify-ca", others), StringComparison.Ordinal);
+
+        Task<string> WithAsync(string host, string mode, CertificateFiles trusted) =>
+            AskAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.Authority));
+    }
+
+    private static async Task<string> AskAsync(PostgresServer server, string host, params (string, object)[] settings)
+    {
+        var config = PoolerConfig.For(server, settings);
+        config.Databases.Clear();
+        config.Databases["app"] = $"host={host} port={server.Port} user={Users.Scram}";
+        return (await CheckRun.AskAsync(config)).EnsureSuccess().Error;
+    }
+}
