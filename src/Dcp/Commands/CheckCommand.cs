@@ -25,7 +25,7 @@ internal static class CheckCommand
         };
         Option<bool> ask = new("--ask")
         {
-            Description = "Also ask the databases: compare their max_connections and their SCRAM secrets.",
+            Description = "Also ask the databases: about max_connections, SCRAM secrets and row-level security.",
         };
         Command command = new("check", "Check a configuration file and report every problem with its line.")
         {
@@ -88,6 +88,7 @@ internal static class CheckCommand
                 .. VanishedClients.Check(config, path),
                 .. await HostConnections.CheckAsync(config, asks),
                 .. asks ? await ForeignSecrets.CheckAsync(config) : [],
+                .. asks ? await RowSecurityCheck.CheckAsync(config) : [],
                 .. OfCluster(config),
             ];
 

@@ -173,6 +173,8 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             {string.Concat(samples)}
             create role {pool} login password '{Users.Password}';
             grant select on invoices to {pool};
+            -- Names must hold even for tenants that have this right.
+            grant temporary on database {database} to {pool};
             insert into invoices values (1, 'anna'), (2, 'ben'), (3, 'anna');
             """;
         (

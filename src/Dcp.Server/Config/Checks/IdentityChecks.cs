@@ -16,6 +16,21 @@ internal static class IdentityChecks
             problems.Error("identity_setting works with PostgreSQL only");
         if (config.Pooler.AuthType is AuthType.Any or AuthType.Trust)
             problems.Warning("identity_setting is not reliable: with this auth_type clients prove no name");
+        if (config.Pooler.AuthType == AuthType.Hba && identity.Source == IdentitySource.User && config.Hba.HasTrust)
+            problems.Warning(
+                "identity_setting is not reliable: with a trust rule in auth_hba_file clients prove no name"
+            );
+        string?[] users = database.User is null ? [null, .. config.Users.Keys] : [database.User];
+        if (
+            users.Any(user =>
+                config.SettingsOf(database, user)
+                    is { PoolMode: not PoolMode.Session, TransactionState: TransactionState.Ignore }
+            )
+        )
+            problems.Warning(
+                "identity_setting is not reliable with transaction_state = ignore: a tenant's temporary tables and "
+                    + "settings reach the next one"
+            );
         if (config.SettingsOf(database).PoolMode == PoolMode.Session)
             problems.Warning("identity_setting with pool_mode = session: a client that runs RESET ALL loses its name");
     }
