@@ -25,6 +25,16 @@ public sealed class PasswordCommandTests
     [InlineData("echo one; echo two", "sh printed more than one line", "")]
     [InlineData("head -c 70000 /dev/zero | tr '\\0' x", "sh printed more than 65530 bytes", "")]
     [InlineData("echo hunter2; echo bad hunter2 >&2; exit 1", "sh ended with status 1", ": bad ***")]
+    [InlineData("echo hunter2; echo ok; echo got hunter2 >&2", "sh printed more than one line", ": got ***")]
+    [InlineData("echo pw=hunter2.; echo bad hunter2 >&2; exit 1", "sh ended with status 1", ": bad ***")]
+    [InlineData("echo abc; echo bad abc >&2; exit 1", "sh ended with status 1", ": bad ***")]
+    [InlineData("yes a.b | head -n 900 | tr -d '\\n' | tee /dev/stderr; exit 1", "sh ended with status 1", ": ***")]
+    [InlineData("echo bad hvs.CAESIJ7x0aQ9bT2mK4pLw8Zr >&2; exit 1", "sh ended with status 1", ": bad hvs.***")]
+    [InlineData(
+        "set -x; password=hunter2; exit 1",
+        "sh ended with status 1",
+        ": its standard error is a shell's trace, which may have passwords"
+    )]
     public async Task A_failure_is_explained_without_the_password(string script, string problem, string more) =>
         Assert.Equal(new PasswordAnswer(null, problem, problem + more), await RunAsync(script));
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Dcp.Server.Config.Secrets;
 
 namespace Dcp.Server.Pools;
@@ -9,10 +10,13 @@ namespace Dcp.Server.Pools;
 /// Runs a program that prints a password, and gives up on it after a time. Any thread; blocks none for longer than a
 /// program takes to start.
 /// </summary>
-internal static class PasswordCommand
+internal static partial class PasswordCommand
 {
     /// <summary>Bytes of a complaint that are read; the rest is dropped.</summary>
     private const int LongestComplaint = 1000;
+
+    /// <summary>Length from which a piece of the output is hidden in a complaint.</summary>
+    private const int ShortestPiece = 4;
 
     private const string Hidden = "***";
 
@@ -79,9 +83,7 @@ internal static class PasswordCommand
     private static PasswordAnswer Judge(string name, int status, string output, string complaint)
     {
         var password = output.TrimEnd('\n', '\r');
-        var said = complaint.Split('\n').Select(line => line.Trim()).FirstOrDefault(line => line.Length > 0) ?? "";
-        if (password.Length > 0)
-            said = said.Replace(password, Hidden, StringComparison.Ordinal);
+        var said = ForLog(complaint, output);
         if (status != 0)
             return PasswordAnswer.Failed($"{name} ended with status {status}", said);
         if (password.Length == 0)
@@ -92,4 +94,36 @@ internal static class PasswordCommand
             ? PasswordAnswer.Failed($"{name} printed more than {UserList.LongestSecret} bytes", said)
             : new PasswordAnswer(password);
     }
+
+    /// <summary>
+    /// The first line of a complaint, without anything that may be a password. Any part of the output may be one, and
+    /// the complaint may have it quoted or cut off.
+    /// </summary>
+    private static string ForLog(string complaint, string output)
+    {
+        var lines = complaint.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        // A trace (sh -x) has the values of variables, also those that were never printed.
+        if (lines.Any(line => line.StartsWith('+')))
+            return "its standard error is a shell's trace, which may have passwords";
+        var line = lines.FirstOrDefault() ?? "";
+        var text = line.ToCharArray();
+        for (var i = 0; i + ShortestPiece <= line.Length; i++)
+        {
+            if (output.AsSpan().Contains(line.AsSpan(i, ShortestPiece), StringComparison.Ordinal))
+                text.AsSpan(i, ShortestPiece).Clear();
+        }
+
+        line = new string(text);
+        foreach (var word in output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (word.Length < ShortestPiece)
+                line = line.Replace(word, "\0", StringComparison.Ordinal);
+        }
+
+        return Suspect().Replace(line, Hidden);
+    }
+
+    /// <summary>Cleared characters, and long words with a digit, which look like tokens.</summary>
+    [GeneratedRegex(@"\x00+|(?=[\w+%-]*[0-9])[\w+%-]{20,}")]
+    private static partial Regex Suspect();
 }
