@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 using Npgsql;
@@ -109,6 +112,42 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
             StringComparison.Ordinal
         );
         await pooler.WaitForLogAsync($"app/{Users.Trust}@{address} login attempt");
+    }
+
+    [Theory]
+    [InlineData("PROXY UNKNOWN\r\n", "login failed")]
+    [InlineData("\0\0\0\u0027\0\u0003\0\0user\0trust_user\0database\0lost\0\0", "db=lost")]
+    public async Task A_connection_that_is_reset_at_once_neither_warns_nor_counts_as_local(string sent, string logged)
+    {
+        using CertificateFiles files = new();
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("accept_proxy_from", "127.0.0.9"),
+            ("auth_type", "hba"),
+            ("auth_hba_file", files.Write("hba.conf", "local all all trust\nhost app,pgbouncer all all trust\n"))
+        );
+        await using var pooler = await DcpProcess.StartAsync(config);
+        pooler.Signal(Signals.Stop);
+        try
+        {
+            for (var i = 0; i < 20; i++)
+            {
+                using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                socket.LingerState = new LingerOption(true, 0);
+                socket.Bind(IPEndPoint.Parse("127.0.0.9:0"));
+                await socket.ConnectAsync(IPAddress.Loopback, pooler.Port, TestContext.Current.CancellationToken);
+                await socket.SendAsync(Encoding.Latin1.GetBytes(sent), TestContext.Current.CancellationToken);
+                socket.Close(0);
+            }
+        }
+        finally
+        {
+            pooler.Signal(Signals.Cont);
+        }
+
+        (await Tool.PsqlAsync(pooler.Conninfo(), "select 1")).EnsureSuccess();
+        await pooler.WaitForLogAsync("login attempt: db=app");
+        Assert.DoesNotContain(logged, pooler.Log, StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Addresses(string log, string begin) =>

@@ -1,3 +1,4 @@
+using System.Net;
 using Dcp.Server.Frontends;
 using Dcp.Wire;
 
@@ -46,9 +47,13 @@ internal static class ProxiedClient
         }
     }
 
-    /// <summary>Refuses a startup packet that came without a header. True: the session is over.</summary>
+    /// <summary>
+    /// Refuses a startup packet that came without a header, or from an unknown address. True: the session is over.
+    /// </summary>
     internal static bool RefuseNameless(ClientSession session)
     {
+        if (EndIfLost(session))
+            return true;
         if (!session.Identity.IsNameless)
             return false;
         session.Host.Log.LoginFailed(
@@ -66,7 +71,20 @@ internal static class ProxiedClient
     {
         if (!ProxyHeader.IsBegun(session.Connection.Input))
             return false;
-        Refuse(session, $"PROXY header not allowed from {LoginRule.AddressOf(session)} (accept_proxy_from)");
+        if (!EndIfLost(session))
+            Refuse(session, $"PROXY header not allowed from {LoginRule.AddressOf(session)} (accept_proxy_from)");
+        return true;
+    }
+
+    /// <summary>
+    /// Ends a session whose TCP connection was reset before dcp asked for its address, as with HAProxy's health checks.
+    /// The kernel still has its bytes but no address, so rules would mistake it for a client of a Unix socket.
+    /// </summary>
+    private static bool EndIfLost(ClientSession session)
+    {
+        if (session.Connection is not { RemoteEndPoint: null, LocalEndPoint: IPEndPoint })
+            return false;
+        session.Finish("client connection lost");
         return true;
     }
 
