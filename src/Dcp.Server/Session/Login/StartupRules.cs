@@ -45,10 +45,12 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
             return true;
         if (ignored.Names.Count == 0 || Has(s_usual, name) || Has(tracked.Names, name))
             return true;
-        if (Has(ignored.Names, name) || (inOptions && ignored.Contains("options")))
+        if (Has(ignored.Names, name))
             return false;
         if (Has(s_reported, name))
             return true;
+        if (inOptions && ignored.Contains("options"))
+            return false;
         problem = inOptions
             ? $"unsupported startup parameter in options: {name}"
             : $"unsupported startup parameter: {name}";

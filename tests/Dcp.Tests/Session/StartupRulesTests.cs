@@ -1,0 +1,21 @@
+using Dcp.Server.Config;
+using Dcp.Server.Session;
+
+namespace Dcp.Tests.Session;
+
+public sealed class StartupRulesTests
+{
+    [Theory]
+    [InlineData("options", "default_transaction_read_only", true)]
+    [InlineData("options", "search_path", true)]
+    [InlineData("options", "intervalstyle", true)]
+    [InlineData("options", "TimeZone", true)]
+    [InlineData("options", "work_mem", false)]
+    [InlineData("options, search_path", "search_path", false)]
+    public void Ignoring_options_drops_only_unknown_and_listed_parameters(string ignored, string name, bool isTaken)
+    {
+        StartupRules rules = new(new NameList(ignored), NameList.Empty);
+
+        Assert.Equal((isTaken, null), (rules.Takes(name, inOptions: true, out var problem), problem));
+    }
+}
