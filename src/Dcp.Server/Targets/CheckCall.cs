@@ -6,8 +6,7 @@ namespace Dcp.Server.Targets;
 
 /// <summary>The parameters of one check.</summary>
 /// <param name="EndPoint">The target's address. The check may use another port.</param>
-/// <param name="Proxy">The PROXY header that the target expects on each connection. A check on another port sends
-/// none.</param>
+/// <param name="Proxy">The PROXY header that the check sends.</param>
 internal sealed record CheckCall(
     Reactor Reactor,
     EndPoint EndPoint,
@@ -28,14 +27,12 @@ internal sealed record CheckCall(
     /// client is behind it.
     /// </summary>
     internal ReadOnlySpan<byte> Header =>
-        Config.Method.Port is not null
-            ? []
-            : Proxy switch
-            {
-                ProxyProtocol.V1 => "PROXY UNKNOWN\r\n"u8,
-                ProxyProtocol.V2 => "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"u8,
-                _ => [],
-            };
+        Proxy switch
+        {
+            ProxyProtocol.V1 => "PROXY UNKNOWN\r\n"u8,
+            ProxyProtocol.V2 => "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"u8,
+            _ => [],
+        };
 
     /// <summary>The address that this check connects to.</summary>
     internal EndPoint CheckedEndPoint => PortOf(Config.Method.Port);

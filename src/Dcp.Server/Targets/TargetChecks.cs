@@ -14,7 +14,14 @@ internal sealed class TargetChecks(TargetSet set, TargetServices services)
         var entry = member.Entry;
         var reactor = services.Reactors[(int)(member.Key % (ulong)services.Reactors.Count)];
         var name = $"{set.Name}/{member.Name} {endPoint}";
-        var call = new CheckCall(reactor, endPoint, entry.Target, entry.Check, services.Access(entry), entry.SendProxy);
+        var call = new CheckCall(
+            reactor,
+            endPoint,
+            entry.Target,
+            entry.Check,
+            services.Access(entry),
+            entry.CheckProxy
+        );
         if (member.Checks is null && member.Machine is { } machine)
         {
             member.Checks = new CheckLoop(

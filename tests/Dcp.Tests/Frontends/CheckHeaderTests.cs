@@ -9,6 +9,8 @@ public sealed class CheckHeaderTests
     [InlineData("send-proxy check=pgsql", "PROXY UNKNOWN\r\n")]
     [InlineData("send-proxy-v2 check=pgsql", "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0")]
     [InlineData("send-proxy check=pgsql://:6432", "")]
+    [InlineData("check=pgsql://:6432 check-send-proxy", "PROXY UNKNOWN\r\n")]
+    [InlineData("send-proxy-v2 check=pgsql://:6432 check-send-proxy", "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0")]
     [InlineData("check=pgsql", "")]
     public async Task A_check_begins_with_the_PROXY_header_that_its_target_wants_and_says_that_nobody_is_behind_it(
         string words,

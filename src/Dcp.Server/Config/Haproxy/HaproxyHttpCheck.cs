@@ -20,11 +20,8 @@ internal static class HaproxyHttpCheck
         HaproxyRemarks remarks
     )
     {
-        var path =
-            option.Words.Count > 3 ? option[3]
-            : option.Words.Count == 3 ? option[2]
-            : "/";
-        var method = option.Words.Count > 3 ? option[2] : "OPTIONS";
+        var hasMethod = option.Words.Count > 3 || option[2] is "GET" or "HEAD" or "OPTIONS" or "POST";
+        var (method, path) = hasMethod ? (option[2], option[3]) : ("OPTIONS", option[2]);
         var methodAt = option.Number;
         string? port = null;
         var isTls = false;
@@ -44,6 +41,8 @@ internal static class HaproxyHttpCheck
                     port = line[++i];
                 else if (line[i] == "ssl")
                     isTls = true;
+                else if (line[i] == "send-proxy")
+                    more.Append(" check-send-proxy");
                 else if (line[i] is not ("default" or "linger"))
                     remarks.LeftOut(
                         line.Number,
@@ -67,8 +66,15 @@ internal static class HaproxyHttpCheck
         }
         if (method != "GET")
             remarks.LeftOut(methodAt, $"method {method}", "a check asks by GET");
-        return (path, port, isTls);
+        return (PathOf(path), port, isTls);
     }
+
+    /// <summary>The path of a request. HAProxy also takes a whole URL, <c>*</c>, and a word without a slash.</summary>
+    private static string PathOf(string uri) =>
+        uri.StartsWith('/') ? uri
+        : Uri.TryCreate(uri, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url.PathAndQuery
+        : uri == "*" ? "/"
+        : $"/{uri}";
 
     private static string? Status(HaproxyLine line) =>
         line.Is("http-check", "expect", "status")

@@ -6,7 +6,15 @@ namespace Dcp.Server.Config.Haproxy;
 internal static class HaproxyServers
 {
     /// <summary>Words without a value that dcp has under the same name.</summary>
-    private static readonly string[] s_flags = ["check", "backup", "disabled", "send-proxy", "send-proxy-v2"];
+    private static readonly string[] s_flags =
+    [
+        "check",
+        "backup",
+        "disabled",
+        "send-proxy",
+        "send-proxy-v2",
+        "check-send-proxy",
+    ];
 
     /// <summary>Words with a value that dcp has under the same name.</summary>
     private static readonly string[] s_values = ["weight", "maxconn", "rise", "fall"];

@@ -24,6 +24,8 @@ internal static class HaproxyTcpCheck
         var port = lines.FirstOrDefault(line => line.Is("tcp-check", "connect")) is { } connect
             ? After(connect, "port")
             : null;
+        if (lines.Any(line => line[1] == "connect" && line.Words.Contains("send-proxy")))
+            more.Append(" check-send-proxy");
         List<HaproxyLine> spoken = [.. lines.Where(line => line[1] is not ("connect" or "comment"))];
         if (spoken.Count == 0)
             return ("tcp", port);

@@ -109,7 +109,7 @@ internal sealed class ImportedFrontend
         {
             "maxconn" => "the size of the pools limits connections",
             "backup" => "load_balance_hosts=first uses the first host that is up",
-            "send_proxy" or "send_proxy_v2" => "there is no proxy behind dcp any more",
+            "send_proxy" or "send_proxy_v2" or "check_send_proxy" => "there is no proxy behind dcp any more",
             _ => "hosts of a database have nothing like it",
         };
 

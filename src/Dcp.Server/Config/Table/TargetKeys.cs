@@ -47,6 +47,12 @@ internal static class TargetKeys
             "Begins each connection with a PROXY header of version 2."
         ),
         Key(
+            "check_send_proxy",
+            new FlagKind(),
+            (t, v) => t with { CheckSendsProxy = v },
+            "Checks send a PROXY header even to a port of their own; version 1 unless `send_proxy_v2` is set."
+        ),
+        Key(
             "disabled",
             new FlagKind(),
             (t, v) => t with { Disabled = v },

@@ -229,7 +229,7 @@ public sealed class HaproxyImportTests
             .if defined(PRIMARY)
             listen pg
                 bind "*:1" # "$NOT"
-                server a '10.0.0.1':5432 check check-send-proxy
+                server a '10.0.0.1':5432 check check-via-socks4
                 server b "${PGB_2}:5432"
             .endif
             """,
@@ -241,7 +241,7 @@ public sealed class HaproxyImportTests
         Assert.Equal(
             [
                 "1: left out: .if defined(PRIMARY)",
-                "4: left out: check-send-proxy",
+                "4: left out: check-via-socks4",
                 "5: left out: $PGB_2",
                 "5: left out: server b ${PGB_2}:5432",
                 "6: left out: .endif",
@@ -488,6 +488,7 @@ public sealed class HaproxyImportTests
     )]
     [InlineData("send-proxy-v2-ssl check", "check=tcp send-proxy-v2", "left out: ssl of send-proxy-v2-ssl")]
     [InlineData("check send-proxy-v2-ssl-cn", "check=tcp send-proxy-v2", "left out: ssl-cn of send-proxy-v2-ssl-cn")]
+    [InlineData("send-proxy-v2 check port 1 check-send-proxy", "check=tcp://:1 send-proxy-v2 check-send-proxy")]
     public void A_word_takes_its_own_value_and_no_more(string words, string ours, params string[] said)
     {
         var (text, problems) = HaproxyImport.TranslateText(
@@ -520,5 +521,36 @@ public sealed class HaproxyImportTests
             ["4: left out: bind abnsz@x", "4: left out: bind quic4@:443", "6: left out: server b rhttp@x"],
             problems.Select(problem => $"{problem.Line}: {problem.Text.Split(" (")[0]}")
         );
+    }
+
+    [Theory]
+    [InlineData("GET", "/")]
+    [InlineData("", "/")]
+    [InlineData("/primary", "/primary")]
+    [InlineData("GET primary", "/primary")]
+    [InlineData("OPTIONS *", "/")]
+    [InlineData("GET http://example.com/health?ready=1", "/health?ready=1")]
+    [InlineData("\n  http-check send meth GET uri primary", "/primary")]
+    public void Every_form_of_an_HTTP_check_s_request_becomes_a_path(string words, string path)
+    {
+        var (text, _) = HaproxyImport.TranslateText(
+            $"listen in\n  bind *:1\n  option httpchk {words}\n  server a 10.0.0.1:5432 check port 8008\n",
+            "h.cfg"
+        );
+
+        Assert.Contains($" check=http://:8008{path}\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("option tcp-check\n  tcp-check")]
+    [InlineData("option httpchk GET /ready\n  http-check")]
+    public void A_check_that_connects_with_a_PROXY_header_keeps_it(string check)
+    {
+        var (text, _) = HaproxyImport.TranslateText(
+            $"listen in\n  bind *:1\n  {check} connect port 8404 send-proxy\n  server a 10.0.0.1:5432 check\n",
+            "h.cfg"
+        );
+
+        Assert.Contains("default_server = check-send-proxy\n", text, StringComparison.Ordinal);
     }
 }

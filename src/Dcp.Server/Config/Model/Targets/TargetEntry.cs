@@ -29,6 +29,15 @@ public sealed record TargetEntry
     /// <summary>The PROXY header for the target.</summary>
     public ProxyProtocol SendProxy { get; init; }
 
+    /// <summary>Checks send a PROXY header whatever their port.</summary>
+    public bool CheckSendsProxy { get; init; }
+
+    /// <summary>The PROXY header for checks. As in HAProxy, a check with its own port sends none by default.</summary>
+    public ProxyProtocol CheckProxy =>
+        CheckSendsProxy ? (SendProxy == ProxyProtocol.V2 ? ProxyProtocol.V2 : ProxyProtocol.V1)
+        : Check.Method.Port is null ? SendProxy
+        : ProxyProtocol.None;
+
     /// <summary>Out of service until changed on the console.</summary>
     public bool Disabled { get; init; }
 
