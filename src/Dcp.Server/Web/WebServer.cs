@@ -34,6 +34,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly KestrelServer _kestrel;
     private readonly WebLog _log;
+    private readonly ProxiedRequests _proxied;
     private readonly ServiceProvider? _parts;
     private volatile SslStreamCertificateContext? _tls;
 
@@ -50,6 +51,7 @@ internal sealed class WebServer : IAsyncDisposable
         _tls = tls;
         _application = new WebApplication(control, clock, needsLogin: config.Users.Count > 0);
         _log = new WebLog(control.Host.Log, clock);
+        _proxied = new ProxiedRequests(control, clock, s_patience);
         _parts = tls is null ? null : KestrelParts.Of(_log);
         KestrelServerOptions options = new()
         {
@@ -163,6 +165,7 @@ internal sealed class WebServer : IAsyncDisposable
 
     private void Configure(ListenOptions options)
     {
+        options.Use(next => connection => _proxied.ServeAsync(connection, next));
         options.Protocols = HttpProtocols.Http1AndHttp2;
         if (_tls is null)
         {

@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using Dcp.Server.Admin;
+using Dcp.Server.Frontends;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Dcp.Server.Web;
+
+/// <summary>
+/// Skips the PROXY header of a load balancer in accept_proxy_from. Some send one with their health checks, whatever the
+/// port, and others do not. Because the header is optional, a client could have written it, so its address is ignored.
+/// </summary>
+/// <param name="patience">Time limit for the first bytes.</param>
+internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock, TimeSpan patience)
+{
+    internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        if (
+            connection.RemoteEndPoint is IPEndPoint peer
+            && control.Host.Settings.AcceptProxyFrom.Contains(peer.Address)
+        )
+        {
+            using CancellationTokenSource late = new(patience, clock);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(
+                late.Token,
+                connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default
+            );
+            try
+            {
+                await SkipHeaderAsync(connection.Transport.Input, limit.Token).ConfigureAwait(false);
+            }
+            catch (Exception exception) when (exception is OperationCanceledException or IOException)
+            {
+                // A health check that only connects ends like this.
+                return;
+            }
+        }
+
+        await next(connection).ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves anything that is not a valid header to the web server.</summary>
+    private static async Task SkipHeaderAsync(PipeReader input, CancellationToken cancellation)
+    {
+        long examined = 0;
+        while (true)
+        {
+            var read = await input.ReadAsync(cancellation).ConfigureAwait(false);
+            var bytes = read.Buffer;
+            var isHeader = ProxyHeader.TryRead(bytes.ToArray(), out var length, out _);
+            if (isHeader && length > 0)
+            {
+                input.AdvanceTo(bytes.GetPosition(length));
+                return;
+            }
+
+            if (!isHeader || read.IsCompleted)
+            {
+                input.AdvanceTo(bytes.Start, bytes.GetPosition(examined));
+                return;
+            }
+
+            examined = bytes.Length;
+            input.AdvanceTo(bytes.Start, bytes.End);
+        }
+    }
+}
