@@ -27,6 +27,8 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     internal int Status { get; set; } = 200;
 
+    internal string? RetryAfter { get; set; }
+
     internal byte[] Answer { get; set; } = [];
 
     /// <summary>The next one that came.</summary>
@@ -65,6 +67,8 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                     body.ToArray()
                 );
                 context.Response.StatusCode = Status;
+                if (RetryAfter is { } after)
+                    context.Response.AddHeader("Retry-After", after);
                 context.Response.ContentType = "application/x-protobuf";
                 await context.Response.OutputStream.WriteAsync(Answer);
                 context.Response.Close();

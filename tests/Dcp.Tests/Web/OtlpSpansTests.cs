@@ -87,7 +87,7 @@ public sealed class OtlpSpansTests
     [Fact]
     public async Task Spans_that_a_receiver_does_not_take_are_counted_and_the_log_has_one_line()
     {
-        await using OtlpReceiver receiver = new() { Status = 503 };
+        await using OtlpReceiver receiver = new() { Status = 500 };
         await using var world = Start(receiver, "100%");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
@@ -100,7 +100,58 @@ public sealed class OtlpSpansTests
 
         await exporter.DisposeAsync();
         Assert.Equal((0, 3), (world.Pooler.Host.Spans.Sent, world.Pooler.Host.Spans.Lost));
-        Assert.Equal(1, world.Log.Count("answered 503"));
+        Assert.Equal(1, world.Log.Count("answered 500"));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(429)]
+    [InlineData(503)]
+    public async Task Spans_that_an_overloaded_receiver_refuses_are_sent_again(int status)
+    {
+        await using OtlpReceiver receiver = new() { Status = status };
+        await using var world = Start(receiver, "100%");
+        world.Login().Ask("echo 1");
+        await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
+        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        await receiver.NextAsync();
+        receiver.Status = 200;
+
+        Assert.Equal((1, 0), await CountedAsync(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Nothing_is_sent_before_the_time_that_a_receiver_names()
+    {
+        await using OtlpReceiver receiver = new() { Status = 429, RetryAfter = "1800" };
+        await using var world = Start(receiver, "100%");
+        world.Login().Ask("echo 1");
+        await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
+        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        await receiver.NextAsync();
+        await UntilAsync(() => world.Log.Count("the next attempt is in 1800 s") == 1);
+        Assert.Equal(0, world.Pooler.Host.Spans.Lost);
+
+        await exporter.DisposeAsync();
+        Assert.Empty(receiver.Requests);
+        Assert.Equal((0, 1), await CountedAsync(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Only_the_rejected_spans_of_an_accepted_message_are_lost()
+    {
+        // ExportTraceServiceResponse { partial_success { rejected_spans: 1 } }
+        await using OtlpReceiver receiver = new() { Answer = [0x0a, 0x02, 0x08, 0x01] };
+        await using var world = Start(receiver, "100%");
+        var client = world.Login();
+        for (var i = 0; i < 3; i++)
+            client.Ask("echo 1");
+        await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
+        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+
+        Assert.Equal((2, 1), await CountedAsync(world, spans: 3));
         world.AssertClean();
     }
 
@@ -130,6 +181,20 @@ public sealed class OtlpSpansTests
             otlp_timeout = 60
             """
         );
+
+    private static async Task<(long Sent, long Lost)> CountedAsync(World world, int spans = 1)
+    {
+        var queue = world.Pooler.Host.Spans;
+        await UntilAsync(() => queue.Sent + queue.Lost >= spans);
+        return (queue.Sent, queue.Lost);
+    }
+
+    private static async Task UntilAsync(Func<bool> isSo)
+    {
+        for (var i = 0; i < 6000 && !isSo(); i++)
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+        Assert.True(isSo());
+    }
 
     private static string Hex(OtlpNode span, string name) => Convert.ToHexStringLower(span.Value<byte[]>(name));
 

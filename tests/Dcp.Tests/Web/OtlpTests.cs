@@ -146,7 +146,9 @@ public sealed class OtlpTests
             TimeProvider.System
         );
 
-        Assert.True(await sender.SendAsync([], TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+        Assert.Null(
+            (await sender.SendAsync([], TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).Problem
+        );
     }
 
     [Theory]
@@ -185,12 +187,12 @@ public sealed class OtlpTests
     [Fact]
     public void Answers_that_make_no_sense_are_no_problem()
     {
-        Assert.Null(OtlpResponse.Problem([], "metrics"));
-        Assert.Null(OtlpResponse.Problem([0x0a, 0xff], "metrics"));
-        Assert.Null(OtlpResponse.Problem("not protobuf at all"u8, "metrics"));
+        Assert.Null(OtlpResponse.Read([], "metrics").Problem);
+        Assert.Null(OtlpResponse.Read([0x0a, 0xff], "metrics").Problem);
+        Assert.Null(OtlpResponse.Read("not protobuf at all"u8, "metrics").Problem);
         Gen.Byte.Array[0, 40]
             .Seeded()
-            .Sample(bytes => OtlpResponse.Problem(bytes, "metrics") is null or { Length: < 400 }, iter: 10_000);
+            .Sample(bytes => OtlpResponse.Read(bytes, "metrics").Problem is null or { Length: < 400 }, iter: 10_000);
     }
 
     private static MetricsConfig Config(OtlpReceiver receiver) =>

@@ -1,13 +1,14 @@
 using Dcp.Server.Admin;
 using Dcp.Server.Config;
+using Dcp.Server.Statements;
 using Dcp.Server.Web.Export;
 
 namespace Dcp.Server.Web.Otlp;
 
 /// <summary>
 /// Sends all metrics to a receiver of OTLP, at each interval and at the end, and statements as spans. Metrics that do
-/// not arrive are not sent again, because counters only grow and the next message includes them; spans are lost and
-/// counted. Shares no thread with the reactors. Any thread.
+/// not arrive are not sent again, because counters only grow and the next message includes them; spans are sent again
+/// if the receiver asks for that, and otherwise counted as lost. Shares no thread with the reactors. Any thread.
 /// </summary>
 internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) : IAsyncDisposable
 {
@@ -102,40 +103,49 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         var resource = OtlpResource.Of(control, config);
         var interval = config.OtlpInterval < s_spanInterval ? config.OtlpInterval : s_spanInterval;
         using OtlpSender sender = new("spans", endpoint, interval, config, control.Version, control.Host.Log, clock);
+        List<StatementSpan> batch = [];
         await sender
             .RunAsync(
                 async (timeout, cancellation) =>
                 {
-                    while (await SendSomeAsync(sender, resource, timeout, cancellation).ConfigureAwait(false)) { }
+                    while (await SendSomeAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false)) { }
                 },
                 stop
             )
             .ConfigureAwait(false);
+        control.Host.Spans.Count(batch.Count, isSent: false);
     }
 
-    /// <summary>Sends the oldest spans. False if there are none, or if they are lost.</summary>
+    /// <summary>Sends the oldest spans. False if there are none, or if the receiver did not accept them.</summary>
+    /// <param name="batch">Spans that wait for a retry, before and after the call.</param>
     private async Task<bool> SendSomeAsync(
         OtlpSender sender,
+        List<StatementSpan> batch,
         IReadOnlyList<KeyValuePair<string, string>> resource,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
         var queue = control.Host.Spans;
-        var spans = queue.Take(MostSpans);
-        if (spans.Count == 0)
+        batch.AddRange(queue.Take(MostSpans - batch.Count));
+        if (batch.Count == 0)
             return false;
-        var isSent = false;
+        OtlpResult? result = null;
         try
         {
-            var body = OtlpSpans.Write(spans, resource, control.Version);
-            isSent = await sender.SendAsync(body, timeout, cancellation).ConfigureAwait(false);
+            var body = OtlpSpans.Write(batch, resource, control.Version);
+            result = await sender.SendAsync(body, timeout, cancellation).ConfigureAwait(false);
+            return result.Rejected is not null;
         }
         finally
         {
-            queue.Count(spans.Count, isSent);
+            if (result is not { IsRetryable: true })
+            {
+                var lost = (int)Math.Min(result?.Rejected ?? ulong.MaxValue, (ulong)batch.Count);
+                queue.Count(lost, isSent: false);
+                queue.Count(batch.Count - lost, isSent: true);
+                batch.Clear();
+            }
         }
-
-        return isSent;
     }
 }

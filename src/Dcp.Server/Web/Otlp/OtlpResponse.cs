@@ -11,7 +11,7 @@ internal static class OtlpResponse
     private const int Longest = 64 * 1024;
     private const int LongestShown = 300;
 
-    internal static async Task<string?> ProblemAsync(
+    internal static async Task<OtlpResult> ReadAsync(
         HttpResponseMessage response,
         string what,
         CancellationToken cancellation
@@ -22,25 +22,24 @@ internal static class OtlpResponse
         var length = await stream
             .ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)
             .ConfigureAwait(false);
-        return Problem(bytes.AsSpan(0, length), what);
+        return Read(bytes.AsSpan(0, length), what);
     }
 
-    /// <summary>
-    /// Null if there is no problem, or if the answer is invalid, because the receiver has accepted the message anyway.
-    /// </summary>
-    internal static string? Problem(ReadOnlySpan<byte> response, string what)
+    /// <summary>An invalid answer is no problem, because the receiver has accepted the message anyway.</summary>
+    internal static OtlpResult Read(ReadOnlySpan<byte> response, string what)
     {
         ulong rejected = 0;
         var text = "";
         if (!TryField(response, 1, out var partial, out _))
-            return null;
+            return new OtlpResult(Problem: null) { Rejected = 0 };
         if (TryField(partial, 1, out _, out var count))
             rejected = count;
         if (TryField(partial, 2, out var message, out _))
             text = Encoding.UTF8.GetString(message);
         if (text.Length > LongestShown)
             text = text[..LongestShown];
-        return rejected == 0 ? null : $"{rejected} of the {what} were not taken{(text.Length > 0 ? $": {text}" : "")}";
+        var problem = $"{rejected} of the {what} were not taken{(text.Length > 0 ? $": {text}" : "")}";
+        return new OtlpResult(rejected == 0 ? null : problem) { Rejected = rejected };
     }
 
     /// <summary>Finds the first field with this number in a message.</summary>

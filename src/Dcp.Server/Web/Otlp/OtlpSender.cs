@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
@@ -21,6 +22,8 @@ internal sealed class OtlpSender(
 {
     private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_connectionLife = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_longestBackoff = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_longestRetryAfter = TimeSpan.FromHours(1);
 
     private readonly HttpClient _http = new(
         new SocketsHttpHandler
@@ -36,6 +39,12 @@ internal sealed class OtlpSender(
 
     private string? _problem;
 
+    /// <summary>Least time between the last message and the next one.</summary>
+    private TimeSpan _pause;
+
+    /// <summary>The pause after the next retryable failure without Retry-After.</summary>
+    private TimeSpan _backoff;
+
     /// <summary>
     /// Calls <paramref name="send"/> with its time limit: at each interval, and a last time at the end, unless the
     /// receiver was unreachable before.
@@ -47,7 +56,11 @@ internal sealed class OtlpSender(
         try
         {
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+            {
                 await send(config.OtlpTimeout, stop).ConfigureAwait(false);
+                await Task.Delay(_pause, clock, stop).ConfigureAwait(false);
+                _pause = TimeSpan.Zero;
+            }
         }
         catch (OperationCanceledException)
         {
@@ -57,22 +70,49 @@ internal sealed class OtlpSender(
         }
     }
 
-    /// <summary>Sends a message. False if the receiver did not take all of it.</summary>
-    internal async Task<bool> SendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
+    /// <summary>Sends a message. If the receiver is overloaded, <see cref="RunAsync"/> pauses afterwards.</summary>
+    internal async Task<OtlpResult> SendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
     {
-        var problem = await TrySendAsync(body, timeout, stop).ConfigureAwait(false);
-        if (problem is not null && _problem is null)
-            log.Warn($"otlp: {endpoint}: {problem}; tried again each {interval.TotalSeconds:0.###} s");
-        else if (problem is null && _problem is not null)
+        var result = await TrySendAsync(body, timeout, stop).ConfigureAwait(false);
+        if (result.IsRetryable)
+        {
+            _pause = result.RetryAfter is { } asked ? Within(asked, s_longestRetryAfter) : _backoff;
+            _backoff = Within((_backoff * 2) + interval, s_longestBackoff);
+        }
+        else
+        {
+            _backoff = TimeSpan.Zero;
+        }
+
+        var next = _pause > interval ? _pause : interval;
+        if (result.Problem is not null && _problem is null)
+            log.Warn($"otlp: {endpoint}: {result.Problem}; the next attempt is in {next.TotalSeconds:0.###} s");
+        else if (result.Problem is null && _problem is not null)
             log.Note($"otlp: {endpoint} takes {what} again");
-        _problem = problem;
-        return problem is null;
+        _problem = result.Problem;
+        return result;
     }
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Null if the message has arrived; otherwise the reason.</summary>
-    private async Task<string?> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
+    private static TimeSpan Within(TimeSpan time, TimeSpan most) => new(Math.Clamp(time.Ticks, 0, most.Ticks));
+
+    /// <summary>Reads a refusal. https://opentelemetry.io/docs/specs/otlp/#retryable-response-codes</summary>
+    private OtlpResult Refusal(HttpResponseMessage response) =>
+        new($"answered {(int)response.StatusCode} {response.ReasonPhrase}")
+        {
+            IsRetryable =
+                response.StatusCode
+                    is HttpStatusCode.TooManyRequests
+                        or HttpStatusCode.BadGateway
+                        or HttpStatusCode.ServiceUnavailable
+                        or HttpStatusCode.GatewayTimeout,
+            RetryAfter = response.Headers.RetryAfter is { } after
+                ? after.Delta ?? (after.Date - clock.GetUtcNow())
+                : null,
+        };
+
+    private async Task<OtlpResult> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
     {
         using CancellationTokenSource late = new(timeout, clock);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
@@ -87,16 +127,16 @@ internal sealed class OtlpSender(
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
                 .ConfigureAwait(false);
             return response.IsSuccessStatusCode
-                ? await OtlpResponse.ProblemAsync(response, what, limit.Token).ConfigureAwait(false)
-                : $"answered {(int)response.StatusCode} {response.ReasonPhrase}";
+                ? await OtlpResponse.ReadAsync(response, what, limit.Token).ConfigureAwait(false)
+                : Refusal(response);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return $"no answer within {timeout.TotalSeconds:0.###} s";
+            return new OtlpResult($"no answer within {timeout.TotalSeconds:0.###} s");
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            return exception.Message;
+            return new OtlpResult(exception.Message);
         }
     }
 }
