@@ -104,6 +104,29 @@ public sealed class OtlpSpansTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_span_names_the_database_and_its_pool_names_the_entry()
+    {
+        await using OtlpReceiver receiver = new();
+        await using var world = Start(receiver, "100%", "[databases]\nalias = host=10.0.0.1 dbname=app");
+        world.Login("alice", "alias").Ask("echo 1");
+        await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
+        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+
+        var attributes = OtlpReader
+            .ReadSpans((await receiver.NextAsync()).Body)
+            .Node("resource_spans")
+            .Node("scope_spans")
+            .Nodes("spans")
+            .First()
+            .Attributes;
+        Assert.Equal(
+            ("app", "alias/alice"),
+            (attributes["db.namespace"], attributes["db.client.connection.pool.name"])
+        );
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData(429)]
     [InlineData(503)]
@@ -170,10 +193,11 @@ public sealed class OtlpSpansTests
         Assert.Equal(share, config.Metrics.TracesShare, precision: 9);
     }
 
-    private static World Start(OtlpReceiver receiver, string share) =>
+    private static World Start(OtlpReceiver receiver, string share, string more = "") =>
         World.Start(
             $"""
             default_pool_size = 1
+            {more}
             [metrics]
             otlp_traces_endpoint = http://127.0.0.1:{receiver.Port}
             otlp_traces_share = {share}

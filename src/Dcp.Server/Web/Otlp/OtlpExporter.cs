@@ -108,7 +108,8 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
             .RunAsync(
                 async (timeout, cancellation) =>
                 {
-                    while (await SendSomeAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false)) { }
+                    while (await SendSomeAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false))
+                    { }
                 },
                 stop
             )
@@ -133,7 +134,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         OtlpResult? result = null;
         try
         {
-            var body = OtlpSpans.Write(batch, resource, control.Version);
+            var body = OtlpSpans.Write(batch, control.Host.Catalog.Config, resource, control.Version);
             result = await sender.SendAsync(body, timeout, cancellation).ConfigureAwait(false);
             return result.Rejected is not null;
         }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 using Dcp.Server.Statements;
 using Dcp.Server.Web.Export;
@@ -19,12 +20,13 @@ internal static class OtlpSpans
     /// <param name="resource">The description of the process.</param>
     internal static byte[] Write(
         IEnumerable<StatementSpan> spans,
+        DcpConfig config,
         IEnumerable<KeyValuePair<string, string>> resource,
         string version
-    ) => OtlpMessage.Write(spans.SelectMany(Of), resource, version);
+    ) => OtlpMessage.Write(spans.SelectMany(span => Of(span, config)), resource, version);
 
     /// <summary>The call, and within it the wait for a server, if there was one.</summary>
-    private static IEnumerable<ProtobufWriter> Of(StatementSpan span)
+    private static IEnumerable<ProtobufWriter> Of(StatementSpan span, DcpConfig config)
     {
         Span<byte> trace = stackalloc byte[16];
         if (span.Parent.IsKnown)
@@ -36,7 +38,7 @@ internal static class OtlpSpans
         var title = StatementTitle.Of(span.Shape.Bytes);
         var call = Begin(trace, id, span.Parent.Span, title.Command.Length > 0 ? $"{title}" : "postgresql", KindClient);
         AddTimes(call, start, span.End);
-        foreach (var attribute in Attributes(span, title))
+        foreach (var attribute in Attributes(span, title, config))
             call.Message(9, attribute);
         if (span.Error is not null)
         {
@@ -52,10 +54,12 @@ internal static class OtlpSpans
         return [call, wait];
     }
 
-    private static IEnumerable<ProtobufWriter> Attributes(StatementSpan span, StatementTitle title)
+    private static IEnumerable<ProtobufWriter> Attributes(StatementSpan span, StatementTitle title, DcpConfig config)
     {
         yield return OtlpMessage.KeyValue("db.system.name", span.IsCockroach ? "cockroachdb" : "postgresql");
-        yield return OtlpMessage.KeyValue("db.namespace", span.Owner.Database);
+        // The database's own name, as in the spans of other clients. The name of the pool has the entry's.
+        var entry = span.Owner.Database;
+        yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entry)?.DbName ?? entry);
         yield return OtlpMessage.KeyValue("db.query.text", span.Shape.Text);
         if (title.Command.Length > 0)
         {
