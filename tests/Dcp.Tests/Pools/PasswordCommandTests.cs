@@ -28,7 +28,11 @@ public sealed class PasswordCommandTests
     [InlineData("echo hunter2; echo ok; echo got hunter2 >&2", "sh printed more than one line", ": got ***")]
     [InlineData("echo pw=hunter2.; echo bad hunter2 >&2; exit 1", "sh ended with status 1", ": bad ***")]
     [InlineData("echo abc; echo bad abc >&2; exit 1", "sh ended with status 1", ": bad ***")]
-    [InlineData("yes a.b | head -n 900 | tr -d '\\n' | tee /dev/stderr; exit 1", "sh ended with status 1", ": ***")]
+    [InlineData(
+        "yes a.b 2>/dev/null | head -n 900 | tr -d '\\n' | tee /dev/stderr; exit 1",
+        "sh ended with status 1",
+        ": ***"
+    )]
     [InlineData("echo bad hvs.CAESIJ7x0aQ9bT2mK4pLw8Zr >&2; exit 1", "sh ended with status 1", ": bad hvs.***")]
     [InlineData(
         "set -x; password=hunter2; exit 1",

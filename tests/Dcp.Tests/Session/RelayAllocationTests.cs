@@ -341,6 +341,11 @@ public sealed class RelayAllocationTests
                 answer.AddRange(
                     messages[0] switch
                     {
+                        (byte)'P' when messages[6..].StartsWith("SET \"application_name\""u8) =>
+                        [
+                            .. Message('1', ""),
+                            .. Message('S', "application_name\0test\0"),
+                        ],
                         (byte)'P' => Message('1', ""),
                         (byte)'B' => Message('2', ""),
                         (byte)'E' => s_row,
@@ -351,6 +356,7 @@ public sealed class RelayAllocationTests
                             .. s_answer,
                         ],
                         (byte)'Q' when messages.IndexOf("pg_last_wal_replay_lsn"u8) >= 0 => Position,
+                        (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0"),
                         (byte)'Q' => s_answer,
                         _ => [],
                     }
@@ -363,14 +369,12 @@ public sealed class RelayAllocationTests
         }
 
         /// <summary>The host's place in the log, which nothing is written to.</summary>
-        private byte[] Position
+        private byte[] Position => Row(_isStandby ? "true" : "false", "0/10", "00000001", "0/10", "200ms");
+
+        private static byte[] Row(params string[] cells)
         {
-            get
-            {
-                string[] cells = [_isStandby ? "true" : "false", "0/10", "00000001", "0/10", "200ms"];
-                var row = string.Concat(cells.Select(cell => $"\0\0\0{(char)cell.Length}{cell}"));
-                return [.. Message('D', $"\0\u0005{row}"), .. s_complete, .. Message('Z', "I")];
-            }
+            var row = string.Concat(cells.Select(cell => $"\0\0\0{(char)cell.Length}{cell}"));
+            return [.. Message('D', $"\0{(char)cells.Length}{row}"), .. s_complete, .. Message('Z', "I")];
         }
 
         private void Serve(Socket socket)

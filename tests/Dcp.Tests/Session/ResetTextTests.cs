@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Server.Session;
+using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Session;
 
@@ -30,17 +31,20 @@ public sealed class ResetTextTests
     [InlineData("set", false)]
     [InlineData("", false)]
     public void The_last_that_is_done_to_the_role_counts(string sql, bool resets) =>
-        Assert.Equal(resets, ResetText.ResetsRole(Encoding.UTF8.GetBytes(sql)));
+        Assert.Equal(
+            resets,
+            StartupValues.ResetsRole(TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare))
+        );
 
     [Theory]
     [InlineData("select 1; /* so */ RESET x", true)]
     [InlineData("set x to default", true)]
     [InlineData("set time zone local", true)]
     [InlineData("set names default", true)]
-    [InlineData("select ';discard all'", true)]
+    [InlineData("select ';discard all'", false)]
     [InlineData("set x = 'default'", false)]
     [InlineData("set local x = 1", false)]
     [InlineData("set transaction read only", false)]
     public void A_text_that_may_reset_a_setting_is_seen(string sql, bool may) =>
-        Assert.Equal(may, ResetText.MayReset(Encoding.UTF8.GetBytes(sql)));
+        Assert.Equal(may, TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare).MayReset);
 }

@@ -175,10 +175,7 @@ public sealed class CockroachSessionTests
     public async Task Its_functions_are_not_asked_for()
     {
         await using var world = Start("default_pool_size = 1");
-        world.Database.Schema.SideEffects =
-        [
-            ["*", "u"],
-        ];
+        world.Database.Schema.Functions = [new("x", IsOfRow: true)];
         var client = world.Login();
         client.Ask("echo x");
         world.AdvanceSeconds(20);

@@ -1,3 +1,6 @@
+using Dcp.Server.Sql;
+using Dcp.Tests.Simulation.Scripted;
+
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
@@ -10,10 +13,7 @@ public sealed class KnownEffectsTests
     public async Task Only_a_statement_that_names_one_has_its_server_cleaned()
     {
         await using var world = World.Start("default_pool_size = 1");
-        world.Database.Schema.SideEffects =
-        [
-            ["tenant_of", "u"],
-        ];
+        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
         var client = world.Login();
         client.Ask("echo other");
         Assert.Equal(0, Cleanings(world));
@@ -28,10 +28,10 @@ public sealed class KnownEffectsTests
     public async Task A_server_whose_session_may_hold_more_than_cleaning_takes_away_is_closed()
     {
         await using var world = World.Start("default_pool_size = 1");
-        world.Database.Schema.SideEffects =
+        world.Database.Schema.Functions =
         [
-            ["dblink_connect", "l"],
-            ["*", "u"],
+            new("dblink_connect", Extension: "dblink", IsOfRow: true),
+            new("other", IsOfRow: true),
         ];
         var client = world.Login();
         client.Ask("echo other");
@@ -48,10 +48,7 @@ public sealed class KnownEffectsTests
     public async Task A_client_whose_session_has_changed_for_good_keeps_its_server_until_it_leaves()
     {
         await using var world = World.Start("default_pool_size = 2");
-        world.Database.Schema.SideEffects =
-        [
-            ["isn_weak", "lkf"],
-        ];
+        world.Database.Schema.Functions = [new("isn_weak")];
         var (one, two) = (world.Login(), world.Login());
         one.Ask("echo isn_weak(true)");
         two.Ask("echo other");
@@ -65,16 +62,19 @@ public sealed class KnownEffectsTests
     }
 
     [Fact]
-    public async Task A_server_that_has_just_kept_its_time_limit_is_given_to_nobody()
+    public async Task A_large_catalogue_is_read_after_the_first_client_has_its_server()
     {
-        await using var world = World.Start("default_pool_size = 1");
-        world.Database.Schema.ReadingTime = TimeSpan.FromMilliseconds(190);
-        var client = world.Join();
-        world.AdvanceSeconds(2);
+        await using var world = World.Start("default_pool_size = 2");
+        world.Database.Schema.Functions = [.. Enumerable.Range(0, 3001).Select(i => new ScriptedFunction($"f{i}"))];
+        world.Database.Unanswered = "provolatile";
+        var client = world.Login();
 
+        // Until then, every statement is in doubt.
         Assert.Equal("x", client.Ask("echo x").Row);
-        Assert.Equal(2, world.Database.LoginCount);
-        Assert.Equal(1, Lists(world));
+        Assert.Equal(1, Cleanings(world));
+        world.Database.Backends[0].Kill(null);
+        world.Database.Schema.Functions = [];
+        world.Database.Unanswered = null;
         world.AssertClean();
     }
 
@@ -86,10 +86,7 @@ public sealed class KnownEffectsTests
         two.Ask("echo tenant_of");
         Assert.Equal(0, Cleanings(world));
 
-        world.Database.Schema.SideEffects =
-        [
-            ["tenant_of", "u"],
-        ];
+        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
         one.Ask("create function tenant_of");
         var before = Cleanings(world);
         two.Ask("echo other");
@@ -100,30 +97,65 @@ public sealed class KnownEffectsTests
     }
 
     [Theory]
-    [InlineData("create function f() as 'set app.tenant = 1'", 1)]
-    [InlineData("create table t()", 0)]
-    public async Task Until_a_new_function_is_known_sessions_are_asked_for_its_settings(string sql, int questions)
+    [InlineData("create function f() language sql as 'set app.tenant = 1'", "echo f(1)", 1)]
+    [InlineData("create function f() language sql as 'set app.tenant = 1'", "echo other", 0)]
+    [InlineData("create function f() language sql as 'select 1'", "echo f(1)", 0)]
+    [InlineData("create table t()", "echo t", 0)]
+    public async Task Until_the_next_reading_a_change_puts_in_doubt_only_what_it_touches(
+        string change,
+        string sql,
+        int questions
+    )
     {
         await using var world = World.Start("default_pool_size = 1");
-        // The next reading follows after twenty times this.
-        world.Database.Schema.ReadingTime = TimeSpan.FromMilliseconds(100);
+
+        // The next reading follows after a hundred times this.
+        world.Database.Schema.ReadingTime = TimeSpan.FromMilliseconds(10);
         var client = world.Join();
         world.AdvanceSeconds(0.5);
+        client.Ask(change);
+        var before = Questions().Length;
         client.Ask(sql);
-        client.Ask("echo f(1)");
 
-        string[] asked = [.. Questions()];
-        Assert.Equal(questions, asked.Length);
-        Assert.All(asked, question => Assert.Contains("'app.tenant'", question, StringComparison.Ordinal));
+        Assert.Equal(questions, Questions().Length - before);
+        Assert.All(Questions()[before..], question =>
+            Assert.Contains("'app.tenant'", question, StringComparison.Ordinal)
+        );
+        world.Database.Schema.Functions = [new("f", "begin null; end")];
         world.AdvanceSeconds(3);
-        client.Ask("echo f(1)");
-        var before = Questions().Count();
-        client.Ask("echo f(1)");
-        Assert.Equal(before, Questions().Count());
+        client.Ask(sql);
+        world.AdvanceSeconds(0.5);
+        before = Questions().Length;
+        client.Ask(sql);
+        Assert.Equal(before, Questions().Length);
         world.AssertClean();
 
-        IEnumerable<string> Questions() =>
-            world.Database.Executed.Where(line => line.Contains("pg_catalog.pg_settings", StringComparison.Ordinal));
+        string[] Questions() => [.. world.Database.ExecutedOf("SELECT 's'")];
+    }
+
+    [Fact]
+    public async Task An_unknown_function_is_in_doubt_until_the_catalogue_shows_that_there_is_none()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Ask("echo alias(a, b)");
+        Assert.Equal(1, Cleanings(world));
+
+        client.Ask("echo alias(a, b)");
+        Assert.Equal(1, Cleanings(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_function_that_sets_a_named_setting_costs_a_question_for_it_and_no_cleaning()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions = [new("enter", "begin perform set_config('app.tenant', 'a', false); end")];
+        world.Login().Ask("echo enter(1)");
+
+        Assert.Equal([StateQuestion.OfOne("app.tenant", isCockroach: false)], world.Database.ExecutedOf("SELECT 's'"));
+        Assert.Equal(0, Cleanings(world));
+        world.AssertClean();
     }
 
     [Fact]
@@ -132,10 +164,7 @@ public sealed class KnownEffectsTests
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         client.Ask("echo tenant_of");
-        world.Database.Schema.SideEffects =
-        [
-            ["tenant_of", "u"],
-        ];
+        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
         world.AdvanceSeconds(10);
         client.Ask("echo other");
         Assert.Equal(0, Cleanings(world));
@@ -149,6 +178,7 @@ public sealed class KnownEffectsTests
     public async Task The_list_is_read_again_only_when_something_has_changed()
     {
         await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions = [new("other")];
         var client = world.Login();
         for (var i = 0; i < 5; i++)
         {
@@ -157,10 +187,7 @@ public sealed class KnownEffectsTests
         }
 
         Assert.Equal(1, Lists(world));
-        world.Database.Schema.SideEffects =
-        [
-            ["tenant_of", "u"],
-        ];
+        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
         client.Ask("echo x");
         Assert.Equal(2, Lists(world));
         world.AssertClean();
@@ -173,20 +200,20 @@ public sealed class KnownEffectsTests
         var client = world.Login();
         client.Ask("echo other");
         world.AdvanceSeconds(10);
-        world.Database.Unanswered = "concat_ws";
+        world.Database.Unanswered = "txid_snapshot_xmin";
         client.Ask("echo other");
         world.Database.Backends[0].Kill(null);
         world.Database.Unanswered = null;
         world.Run();
 
-        Assert.Equal("other(1)", client.Ask("echo other(1)").Row);
+        Assert.Equal("other", client.Ask("echo other").Row);
         Assert.Equal(0, world.Log.Count("cannot read the database's catalogue"));
         Assert.Equal((0, 2), (Cleanings(world), world.Database.LoginCount));
         world.AssertClean();
     }
 
-    private static int Cleanings(World world) => world.Database.ExecutedOf("RESET ALL").Count();
+    private static long Cleanings(World world) =>
+        world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Cleanings));
 
-    private static int Lists(World world) =>
-        world.Database.Queries.Count(sql => sql.Contains("WITH RECURSIVE", StringComparison.Ordinal));
+    private static int Lists(World world) => world.Database.Schema.Readings;
 }

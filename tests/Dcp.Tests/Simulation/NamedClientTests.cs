@@ -8,7 +8,7 @@ public sealed class NamedClientTests
     {
         await using var world = World.Start("default_pool_size = 2");
         var (asking, named) = (world.Login(), world.Login());
-        asking.Query($"sleep 100 pg_cancel_backend {named.ProcessId}");
+        asking.Query($"sleep 100 pg_cancel_backend({named.ProcessId})");
         world.Run();
         Assert.Equal(2, world.Database.Backends.Count);
         world.Database.Backends[^1].IsDeaf = true;

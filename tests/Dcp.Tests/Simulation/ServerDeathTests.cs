@@ -139,7 +139,7 @@ public sealed class ServerDeathTests
         Assert.Equal("well", client.Ask("echo well").Row);
         Assert.Equal(1, world.Database.LoginCount);
         // The pooler reported UTC to the client, so the server must use UTC.
-        Assert.Single(world.Database.ExecutedOf("SELECT pg_catalog.set_config('TimeZone','UTC'"));
+        Assert.Single(world.Database.ExecutedOf("SET \"TimeZone\" TO 'UTC'"));
         world.AssertClean();
     }
 

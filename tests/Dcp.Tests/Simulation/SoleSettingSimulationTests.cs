@@ -4,26 +4,20 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Of a SET or RESET by itself the database is not asked for the list of all that is set: that is dear.
+/// The result of SET and RESET follows from their texts, so the database is not asked for its settings.
 /// </summary>
 public sealed class SoleSettingSimulationTests
 {
     private const string List = "pg_catalog.pg_settings";
 
     [Fact]
-    public async Task A_set_by_itself_costs_a_question_for_that_setting()
+    public async Task A_set_by_itself_costs_no_question()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
         client.Ask("set search_path to mine");
         client.Ask("set statement_timeout to 7");
-        Assert.Equal(
-            [
-                StateQuestion.OfOne("search_path", isCockroach: false),
-                StateQuestion.OfOne("statement_timeout", isCockroach: false),
-            ],
-            world.Database.ExecutedOf("SELECT 's'")
-        );
+        Assert.Empty(world.Database.ExecutedOf("SELECT 's'"));
         AssertFollows(world, client, other, ("search_path", "mine"), ("statement_timeout", "7"));
         world.AssertClean();
     }
@@ -32,9 +26,9 @@ public sealed class SoleSettingSimulationTests
     public async Task A_custom_setting_beyond_the_limit_keeps_only_its_own_client_on_its_server()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
-        for (var i = 0; i < CustomNames.Most; i++)
-            world.Pools.CustomNames.Add($"app.n{i}");
         var (client, other) = (world.Login(), world.Login());
+        for (var i = 0; i < CustomNames.Most; i++)
+            world.Pools.All.Single().Database.Effects.Custom.Add($"app.n{i}");
         client.Ask("set app.one to 1");
         other.Ask("set search_path to mine");
         other.Ask("set app.n1 to 1");
@@ -107,7 +101,7 @@ public sealed class SoleSettingSimulationTests
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
         client.AskExtended("set search_path to mine");
-        Assert.Equal([StateQuestion.OfOne("search_path", isCockroach: false)], world.Database.ExecutedOf("SELECT 's'"));
+        Assert.Empty(world.Database.ExecutedOf("SELECT 's'"));
         AssertFollows(world, client, other, ("search_path", "mine"));
         world.AssertClean();
     }
@@ -121,17 +115,17 @@ public sealed class SoleSettingSimulationTests
         client.Ask("begin");
         client.Ask("set search_path to mine");
         client.Ask("rollback");
-        Asked(world, 1);
+        Asked(world, 0);
         AssertFollows(world, client, other, ("search_path", before));
 
         client.Ask("begin");
         client.Ask("set search_path to mine");
         client.Ask("commit");
-        Asked(world, 2);
+        Asked(world, 0);
         AssertFollows(world, client, other, ("search_path", "mine"));
 
         client.Ask("set nonsense");
-        Asked(world, 3);
+        Asked(world, 1);
 
         client.Send(output =>
         {
@@ -145,7 +139,7 @@ public sealed class SoleSettingSimulationTests
         });
         world.Run();
         client.Take();
-        Asked(world, 4);
+        Asked(world, 2);
         world.AssertClean();
     }
 

@@ -48,6 +48,12 @@ internal sealed class CoresDatabase : MemoryScript
     private static readonly byte[] s_noColumns = Message('T', "\0\0");
     private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
 
+    /// <summary>The row that tells dcp of a catalogue with nothing in it.</summary>
+    private static readonly byte[] s_emptyCatalogue = Message(
+        'D',
+        "\0\u0004\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010"
+    );
+
     private static readonly byte[] s_columns = Message(
         'T',
         "\0\u0004" + Column("aid", Int4) + Column("bid", Int4) + Column("abalance", Int4) + Column("filler", Text)
@@ -118,6 +124,10 @@ internal sealed class CoresDatabase : MemoryScript
         {
             case 'Q' when message.SequenceEqual(CoresRequests.Query):
                 return s_answer;
+            case 'Q' when body.IndexOf("txid_snapshot_xmin"u8) >= 0:
+                Write(s_emptyCatalogue);
+                Write(s_noRows);
+                return s_ready;
             case 'Q':
                 Write(s_noColumns);
                 Write(s_noRows);

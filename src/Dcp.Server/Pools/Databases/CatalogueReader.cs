@@ -83,7 +83,11 @@ internal sealed class CatalogueReader
     }
 
     private static Task<ServerAnswer> AskAsync(ServerConnection server, string sql) =>
-        ServerQuery.AskAsync(server, sql, limit: server.HasServed ? TimeSpan.Zero : null);
+        ServerQuery.AskAsync(
+            server,
+            server.InRecovery == true ? $"SET TRANSACTION {StateQuestion.OnStandby};{sql}" : sql,
+            limit: server.HasServed ? TimeSpan.Zero : null
+        );
 
     private static Task<T> ComputeAsync<T>(int rows, Func<T> work) =>
         rows <= Few ? Task.FromResult(work()) : Task.Run(work);

@@ -92,7 +92,7 @@ internal sealed class StartupValues
         if (!facts.MayReset)
             _prepared!.Remove(key);
         else if (_prepared is not { Count: >= MostPrepared })
-            (_prepared ??= [])[key] = ResetsRole(facts);
+            (_prepared ??= [])[key] = _values.HasRole && ResetsRole(facts);
     }
 
     /// <summary>Notes a Bind for the server.</summary>
@@ -120,7 +120,7 @@ internal sealed class StartupValues
             return;
 
         _mayReset = true;
-        _resetsRole |= ResetsRole(facts);
+        _resetsRole |= _values.HasRole && ResetsRole(facts);
         var isSole =
             isAlone
             && facts.Has(TextTraits.Answerable)
@@ -133,10 +133,10 @@ internal sealed class StartupValues
     /// The text ends with the session's default role (RESET ROLE). The database reports the same for SET ROLE NONE: in
     /// both cases, that there is no role. A change of the session's user also resets the role.
     /// </summary>
-    private bool ResetsRole(in TextFacts facts)
+    internal static bool ResetsRole(in TextFacts facts)
     {
         var resets = false;
-        foreach (var step in _values.HasRole ? facts.Steps : [])
+        foreach (var step in facts.Steps)
         {
             if (step.Kind == StepKind.DiscardAll || (step.Name.Text is { } name && ParameterValues.IsRole(name)))
                 resets = step.Kind != StepKind.Set;

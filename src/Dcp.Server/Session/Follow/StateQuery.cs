@@ -185,7 +185,10 @@ internal static class StateQuery
         if (answer.Error is { IsFatal: false } && server.IsUsable)
         {
             var lists = (plan.About & StateEffects.Settings) != 0 && plan.Asked is null;
-            answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(question.Sql, lists, server.IsCockroach));
+            answer = await ServerQuery.AskAsync(
+                server,
+                StateQuestion.InTime(question.Sql, lists, server.InRecovery == true)
+            );
             if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })
                 await ServerQuery.RunAsync(server, "ROLLBACK");
         }

@@ -108,8 +108,7 @@ internal sealed class Prelude
         var (wanted, present) = (_session.Parameters, server.Parameters);
         var identity = SignedIdentity.Of(_session, server);
 
-        // A standby refuses a query in a serializable transaction, which may be the default.
-        Write(server, "BEGIN ISOLATION LEVEL READ COMMITTED");
+        Write(server, server.InRecovery == true ? $"BEGIN {StateQuestion.OnStandby}" : "BEGIN");
 
         // A role may not be allowed to change the other settings, so it is reset first and set last.
         if (present.HasRole)

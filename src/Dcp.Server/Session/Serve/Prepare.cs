@@ -61,6 +61,9 @@ internal static class Prepare
             ? values.WithoutHidden(server, wanted, server.Parameters)
             : server.Parameters;
         var changes = wanted.ChangesFrom(present);
+        if (changes.Length > 0 && server is { InRecovery: true, Replies.Status: TransactionStatus.Idle })
+            changes = $"SET TRANSACTION {StateQuestion.OnStandby};{changes}";
+
         var error = changes.Length > 0 ? await ServerQuery.RunAsync(server, changes) : null;
         session.Counters.Restores += changes.Length > 0 ? 1 : 0;
         if (error is null && SignedIdentity.Of(session, server) is { } identity)

@@ -36,6 +36,12 @@ internal static class StateQuestion
         ValueIfSet =
             "CASE WHEN source OPERATOR(pg_catalog.=) 'session'::pg_catalog.text THEN pg_catalog.current_setting(name) END";
 
+    /// <summary>
+    /// The mode of dcp's own transactions on a standby, which refuses queries if serializable is the default. Elsewhere
+    /// no level is named, because pg_settings would show it as the session's own from then on.
+    /// </summary>
+    internal const string OnStandby = "ISOLATION LEVEL READ COMMITTED";
+
     private const string Limit = "statement_timeout";
 
     /// <param name="about">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, Temporary,
@@ -90,9 +96,9 @@ internal static class StateQuestion
     /// level, which a standby may not support.
     /// </summary>
     /// <param name="listsSettings">The question lists all settings, and would have that timeout among them.</param>
-    internal static string InTime(string question, bool listsSettings, bool isCockroach)
+    internal static string InTime(string question, bool listsSettings, bool isStandby)
     {
-        var begin = isCockroach ? "BEGIN" : "BEGIN ISOLATION LEVEL READ COMMITTED";
+        var begin = isStandby ? $"BEGIN {OnStandby}" : "BEGIN";
         var wantsLimit = listsSettings || question.Contains($"'{Limit}'", StringComparison.Ordinal);
         var limit = wantsLimit ? $"SELECT 's','{Limit}',pg_catalog.current_setting('{Limit}');" : "";
         return $"{begin};{limit}SET LOCAL {Limit}=0;{question};COMMIT";

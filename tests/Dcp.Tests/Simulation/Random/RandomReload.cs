@@ -105,7 +105,9 @@ internal sealed class RandomReload(int seed)
                 host.Behaviour = (LoginBehaviour)_random.Next(7);
                 break;
             case 2:
-                host.Unanswered = host.Unanswered is null ? Pick("concat_ws", "pg_settings", "echo", "RESET") : null;
+                host.Unanswered = host.Unanswered is null
+                    ? Pick("txid_snapshot_xmin", "pg_settings", "echo", "RESET")
+                    : null;
                 break;
             case 3:
                 world.Pools.PauseAll();

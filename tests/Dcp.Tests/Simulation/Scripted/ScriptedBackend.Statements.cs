@@ -13,20 +13,18 @@ internal sealed partial class ScriptedBackend
         _statements.Remove("");
         _parameters.BeginQuery();
         _database.Queries.Add(sql);
-        if (sql.Contains("WITH RECURSIVE", StringComparison.Ordinal))
+        if (_database.Schema.Answer(sql) is { } rows)
         {
+            await AwaitAnswerAsync(sql);
             if (_database.Schema.ReadingTime > TimeSpan.Zero)
                 await PassAsync(_database.Schema.ReadingTime);
-            Rows(_database.Schema.SideEffects);
+            Rows(rows);
             Ready();
             return;
         }
 
         var statements = ScriptedStatement.Split(sql);
-        // PostgreSQL may report a time limit to the next query, if the one before has only just kept it.
-        if (statements.Count == 0 && _database.Schema.ReadingTime > TimeSpan.Zero)
-            Fail("57014", "canceling statement due to statement timeout");
-        else if (statements.Count == 0)
+        if (statements.Count == 0)
             ServerMessages.WriteEmptyQueryResponse(_connection);
         foreach (var statement in statements)
         {
@@ -35,6 +33,12 @@ internal sealed partial class ScriptedBackend
         }
 
         Ready();
+    }
+
+    private async Task AwaitAnswerAsync(string sql)
+    {
+        while (!IsGone && _database.Unanswered is { } text && sql.Contains(text, StringComparison.Ordinal))
+            await _signal.WaitAsync();
     }
 
     private void Ready()
@@ -55,8 +59,7 @@ internal sealed partial class ScriptedBackend
             _owner.Check(statement, Status);
         if (Status == TransactionStatus.Failed && statement.Verb is not ("rollback" or "commit"))
             return FailAborted();
-        while (!IsGone && _database.Unanswered is { } text && statement.Text.Contains(text, StringComparison.Ordinal))
-            await _signal.WaitAsync();
+        await AwaitAnswerAsync(statement.Text);
         if (describe && statement.HasRows)
             Describe(statement);
         if (ScriptedCatalogue.Answer(statement, _parameters, _channels, _ofSql, _database.Schema) is { } rows)
@@ -144,7 +147,7 @@ internal sealed partial class ScriptedBackend
             [value],
         ]);
 
-    private bool Rows(IEnumerable<string[]> rows)
+    private bool Rows(IEnumerable<string?[]> rows)
     {
         foreach (var row in rows)
             BackendMessages.WriteDataRow(_connection, row);

@@ -61,10 +61,7 @@ internal static class ScriptedCatalogue
             ],
             "select" when question.Text.Contains("pg_catalog.pg_settings", StringComparison.Ordinal) => [],
             "select" when isAboutPrepared => prepared.Keys.Select(name => new[] { name, "" }),
-            "select" when question.Text.StartsWith("SELECT pg_catalog.concat_ws(", StringComparison.Ordinal) =>
-            [
-                [schema.Version.ToString(CultureInfo.InvariantCulture)],
-            ],
+
             "select" when question.Text == "SELECT pg_catalog.pg_my_temp_schema()" =>
             [
                 [parameters.HasTemporaryTables ? "4294967208" : "0"],
@@ -83,13 +80,14 @@ internal static class ScriptedCatalogue
     /// </summary>
     private static IEnumerable<(string Name, string Value)> Settings(string question, ScriptedParameters parameters)
     {
+        var lists = question.Contains("pg_catalog.pg_settings", StringComparison.Ordinal);
         foreach (var (name, value) in parameters.Changed)
         {
-            if (!name.Contains('.', StringComparison.Ordinal) || IsNamed(name))
+            if ((lists && !name.Contains('.', StringComparison.Ordinal)) || IsNamed(name))
                 yield return (name, value);
         }
 
-        if (!parameters.IsCockroach || !question.Contains("pg_catalog.pg_settings", StringComparison.Ordinal))
+        if (!parameters.IsCockroach || !lists)
             yield break;
         if (parameters.ReadsHistory && !IsNamed("transaction_read_only"))
             yield return ("transaction_read_only", "on");

@@ -12,7 +12,7 @@ internal sealed class ScriptedOwner
     internal void Check(ScriptedStatement statement, TransactionStatus status)
     {
         if (statement.Verb == "begin")
-            _name = statement.Arguments is [var name, ..] ? name : null;
+            _name = statement.Arguments is [not "ISOLATION" and var name, ..] ? name : null;
         if (
             status == TransactionStatus.Idle
             || _name is null

@@ -118,8 +118,8 @@ internal sealed class ScriptedParameters
     /// <summary>An error's SQLSTATE, or null. A startup packet's value is what RESET goes back to.</summary>
     internal string? Set(string name, string value, bool atStartup = false)
     {
-        // SET TRANSACTION, whose modes end with the transaction.
-        if (name.Equals("transaction", StringComparison.OrdinalIgnoreCase))
+        // SET TRANSACTION, whose modes end with the transaction, and the seed, which cannot be read.
+        if (name.Equals("transaction", StringComparison.OrdinalIgnoreCase) || name == "seed")
             return null;
         if (!_values.ContainsKey(name) && !name.Contains('.', StringComparison.Ordinal))
             return "42704";

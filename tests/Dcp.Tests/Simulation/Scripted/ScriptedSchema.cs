@@ -1,3 +1,4 @@
+using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -20,19 +21,75 @@ internal sealed class ScriptedSchema
     /// <summary>Duration of the answer to the pooler's query.</summary>
     internal TimeSpan ReadingTime { get; set; }
 
-    private string[][] _sideEffects = [];
+    private ScriptedFunction[] _functions = [];
+    private int _version = 1;
 
-    /// <summary>Names, and how they do it: the rows of the answer to the pooler's question.</summary>
-    internal string[][] SideEffects
+    /// <summary>The database's own functions. Each new list is one transaction that has changed all of them.</summary>
+    internal ScriptedFunction[] Functions
     {
-        get => _sideEffects;
+        get => _functions;
         set
         {
-            _sideEffects = value;
-            Version++;
+            _functions = value;
+            _version++;
         }
     }
 
-    /// <summary>Another one after every change.</summary>
-    internal int Version { get; private set; }
+    /// <summary>The number of queries for the rows of functions.</summary>
+    internal int Readings { get; private set; }
+
+    /// <summary>The rows that answer one of <see cref="SchemaQuestion"/>; null for other texts.</summary>
+    internal IEnumerable<string?[]>? Answer(string sql)
+    {
+        if (!sql.Contains("SET LOCAL search_path=pg_catalog", StringComparison.Ordinal))
+            return null;
+
+        var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
+        if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
+        {
+            var changed = sql.EndsWith(SchemaQuestion.News(_version), StringComparison.Ordinal) ? 0 : ids.Length;
+            return
+            [
+                ["n", $"{_version}", "scripted", "0"],
+                ["f", $"{ids.Length}", $"{changed}"],
+            ];
+        }
+
+        if (sql.EndsWith(SchemaQuestion.BuiltIns, StringComparison.Ordinal))
+            return [];
+
+        if (sql.Contains("string_agg(id", StringComparison.Ordinal))
+            return
+            [
+                ["f", ids.Length == 0 ? null : string.Join(' ', ids)],
+            ];
+
+        Readings++;
+        return _functions.Zip(ids, (one, id) =>
+            (string?[])
+                [
+                    "f",
+                    id,
+                    one.Name,
+                    "v",
+                    one.IsOfRow ? "r" : "",
+                    null,
+                    one.Source is null ? "c" : "plpgsql",
+                    one.Source,
+                    null,
+                    "",
+                    one.Extension,
+                ]
+        );
+    }
 }
+
+/// <summary>A volatile function.</summary>
+/// <param name="Source">Its text in PL/pgSQL; null for a function in C.</param>
+/// <param name="IsOfRow">Its name is enough to call it.</param>
+internal sealed record ScriptedFunction(
+    string Name,
+    string? Source = null,
+    string? Extension = null,
+    bool IsOfRow = false
+);

@@ -71,7 +71,14 @@ public sealed partial class CockroachStatementsTests
         string[] sent =
         [
             StateQuestion.Of(all, ["app.user"], isCockroach: true),
-            .. StateQuestion.InTime(StateQuestion.Of(StateEffects.Settings, [], isCockroach: true)).Split(';'),
+            StateQuestion.Of(StateEffects.None, ["app.user"], isCockroach: true),
+            .. StateQuestion
+                .InTime(
+                    StateQuestion.Of(StateEffects.Settings, [], isCockroach: true),
+                    listsSettings: true,
+                    isStandby: false
+                )
+                .Split(';'),
             .. Server
                 .Pools.ParameterValues.Empty.With("TimeZone", "Asia/Tokyo")
                 .With("role", "reader")
