@@ -179,7 +179,7 @@ internal sealed partial class Pool
     }
 
     /// <summary>
-    /// Takes back a server that is in sync and clean. The server goes to the client that has waited longest, becomes
+    /// Takes back a server that is in sync and clean. The server goes to the next client in the queue, becomes
     /// idle, or is closed if it is too old, not wanted or surplus. On the server's reactor.
     /// </summary>
     internal void Return(ServerConnection server)

@@ -29,6 +29,7 @@ internal sealed partial class PoolState
     /// <param name="hasClients">The pool has clients, waiting or not.</param>
     internal IReadOnlyList<PoolDecision> Care(long now, bool hasClients)
     {
+        Overload.Care(now);
         List<PoolDecision> closing = [];
         var idleTimeout = _time.Ticks(_settings.ServerIdleTimeout);
         foreach (var server in _shared.Idle)
@@ -87,16 +88,6 @@ internal sealed partial class PoolState
         Move(oldest, ServerState.Active);
         return oldest;
     }
-
-    /// <summary>Servers on a target that are in use.</summary>
-    internal IEnumerable<PooledServer> BusyOn(Member member) =>
-        Servers
-            .Concat(Listening)
-            .Where(server => server.State != ServerState.Idle && ReferenceEquals(server.Member, member));
-
-    /// <summary>The number of servers on a target that are to be moved and still exist.</summary>
-    internal int CountMoving(Member from) =>
-        Servers.Count(server => ReferenceEquals(server.Member, from) && server.CloseNeeded == PoolReason.Moved);
 
     /// <summary>
     /// Moves a server away from a target that has more than its share: closes an idle one now, or marks a busy one to

@@ -25,9 +25,8 @@ internal sealed partial class PoolState
     private readonly ServerLists _beyond = new(0);
     private readonly ServerLists _listening = new(0);
     private PoolerSettings _settings;
-    private long _lifetime;
+    private ServerAges _ages;
     private long _checkDelay;
-    private int _jitter;
     private bool _isRoundRobin;
 
     /// <summary>Limit of servers in use at a time, if the size steers itself; otherwise 0.</summary>
@@ -35,7 +34,6 @@ internal sealed partial class PoolState
 
     /// <summary>Limit of open servers, without the reserve; 0 for none.</summary>
     private int _mostOpen;
-    private long? _lifetimeClose;
 
     /// <summary>
     /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
@@ -55,6 +53,7 @@ internal sealed partial class PoolState
         _terms = terms;
         _logins = new LoginPauses(time);
         _waiting = new WaitingLine(reactors);
+        Overload = new Overload(_waiting, time);
         _shared = new ServerLists(reactors);
         _settings = settings;
         Settings = settings;
@@ -68,9 +67,8 @@ internal sealed partial class PoolState
         set
         {
             _settings = value;
-            _lifetime = _time.Ticks(value.ServerLifetime);
+            _ages.Configure(value, _time);
             _isRoundRobin = value.ServerRoundRobin;
-            _jitter = value.ServerLifetimeJitter;
             _checkDelay = value.CheckQuery is null ? long.MaxValue : _time.Ticks(value.ServerCheckDelay);
             if (_mostInUse == 0)
                 _mostOpen = value.PoolSize;
@@ -86,6 +84,8 @@ internal sealed partial class PoolState
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
     internal int Waiting => _waiting.Count + _waiting.CountOwn;
+
+    internal Overload Overload { get; }
 
     internal bool HasWaiters => _waiting.Count > 0;
 
@@ -192,7 +192,7 @@ internal sealed partial class PoolState
     }
 
     /// <summary>
-    /// Decides about a server that came back, in sync and clean. It goes to the client that has waited longest, becomes
+    /// Decides about a server that came back, in sync and clean. It goes to the next client in the queue, becomes
     /// idle, or is closed if it is too old, not wanted or surplus.
     /// </summary>
     /// <param name="home">Index of the server's reactor.</param>
@@ -212,7 +212,9 @@ internal sealed partial class PoolState
         if ((_terms.IsOver ? PoolReason.AboveShare : ReasonToClose(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
         var mayLend = _waiting.Count > 0 && (_mostInUse == 0 || InUse <= _mostInUse);
-        var next = mayLend ? _waiting.NextFor(home, MayPass) : null;
+        var next = mayLend
+            ? _waiting.Order?.Choose(_waiting, home, InUse, now) ?? _waiting.NextFor(home, MayPass)
+            : null;
         if (!_waiting.IsPlain && MustMakeRoom(next))
         {
             server.CloseNeeded = PoolReason.EvictedForSize;
@@ -484,15 +486,7 @@ internal sealed partial class PoolState
             return PoolReason.Paused;
         if (_mostOpen > 0 && Open - closing > _mostOpen + (_waiting.Count > 0 ? _settings.ReserveServers : 0))
             return PoolReason.AboveSize;
-        if (_lifetime == 0)
-            return server.HasServed ? PoolReason.LifetimeOver : null;
-        if (now - server.ConnectedAt < server.ShareOf(_lifetime, _jitter))
-            return null;
-        // Servers are closed one by one over the lifetime, so that a pool is never emptied at once.
-        if (_mostOpen > 0 && now - _lifetimeClose < _lifetime / _mostOpen)
-            return null;
-        _lifetimeClose = now;
-        return PoolReason.LifetimeOver;
+        return _ages.TryRetire(server, _mostOpen, now) ? PoolReason.LifetimeOver : null;
     }
 
     private void Move(PooledServer server, ServerState to) => Of(server.Kind).Move(server, to);

@@ -29,6 +29,12 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The place in the order of arrival. <see cref="WaitingLine"/> maintains it.</summary>
     internal long Number { get; set; }
 
+    /// <summary>The name that the client shares its turns under during an overload; null if it has none.</summary>
+    internal string? Application { get; set; }
+
+    /// <summary>The place in an <see cref="OverloadOrder"/>; null before the client has met an overload.</summary>
+    internal QueuePlace? Place { get; set; }
+
     /// <summary>The assigned server. The client sets this to null when it takes the server.</summary>
     internal ServerConnection? Server { get; set; }
 

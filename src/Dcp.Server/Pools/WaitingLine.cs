@@ -33,6 +33,25 @@ internal sealed class WaitingLine
     /// <summary>The number of clients that want a server of their own.</summary>
     internal int CountOwn => _own.Count;
 
+    /// <summary>The order during an <see cref="Overload"/>; null for first come, first served.</summary>
+    internal OverloadOrder? Order { get; set; }
+
+    /// <summary>The last to arrive of the clients that can use any server, or null.</summary>
+    internal Waiter? Newest
+    {
+        get
+        {
+            Waiter? found = null;
+            foreach (var line in _lines)
+            {
+                if (line.Last is { } last && (found is null || last.Number > found.Number))
+                    found = last;
+            }
+
+            return found;
+        }
+    }
+
     /// <summary>No client waits for a server that would have to be opened for it.</summary>
     internal bool IsPlain => _special == 0;
 
@@ -71,7 +90,7 @@ internal sealed class WaitingLine
         client.Number = _next++;
         var line = LineOf(client);
         line.AddLast(client);
-        CountIn(client, line);
+        CountIn(client, line, isFirst: false);
     }
 
     /// <summary>Puts a client back to its former place, with its old number.</summary>
@@ -79,7 +98,7 @@ internal sealed class WaitingLine
     {
         var line = LineOf(client);
         line.AddFirst(client);
-        CountIn(client, line);
+        CountIn(client, line, isFirst: true);
     }
 
     /// <summary>Removes a client. False if it was not waiting.</summary>
@@ -96,6 +115,7 @@ internal sealed class WaitingLine
 
         _heads[client.Home] = line.First?.Number ?? long.MaxValue;
         Count--;
+        Order?.Remove(client);
         return true;
     }
 
@@ -111,7 +131,7 @@ internal sealed class WaitingLine
         return _lines[_heads[reactor] - passed <= _heads[oldest] ? reactor : oldest].First;
     }
 
-    private void CountIn(Waiter client, Chain<Waiter> line)
+    private void CountIn(Waiter client, Chain<Waiter> line, bool isFirst)
     {
         if (client.Kind != ServerKind.Shared)
         {
@@ -121,6 +141,7 @@ internal sealed class WaitingLine
 
         _heads[client.Home] = line.First!.Number;
         Count++;
+        Order?.Add(client, isFirst);
     }
 
     private Chain<Waiter> LineOf(Waiter client) =>

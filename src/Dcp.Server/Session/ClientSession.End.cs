@@ -8,6 +8,11 @@ namespace Dcp.Server.Session;
 /// </content>
 internal sealed partial class ClientSession
 {
+    private bool _hasFailed;
+
+    /// <summary>The session ends because the client has disconnected, not because dcp has ended it.</summary>
+    internal bool HasDisconnected => !IsStopped && !_hasFailed;
+
     /// <summary>Ends this client after an error in dcp. Other clients are not affected.</summary>
     internal void FailInternally(Exception exception)
     {
@@ -56,6 +61,7 @@ internal sealed partial class ClientSession
         if (CloseReason is not null)
             return false;
         CloseReason = error.Message;
+        _hasFailed = true;
         if (Waiter.InLogin && Pool is not null && IsToldAfterPassword(error.SqlState))
             BackendMessages.WriteAuthenticationOk(Connection);
         if (ToClient.MayInsert)
@@ -124,7 +130,12 @@ internal sealed partial class ClientSession
     private void GiveServerBack()
     {
         if (Pool is not null)
+        {
+            if (HasDisconnected)
+                GivingUp.Note(this);
             ServerPool.Abandon(Waiter);
+        }
+
         Listening.End(this);
         if (Lease.Server is not null)
             Lease.Return(isLeaving: true);

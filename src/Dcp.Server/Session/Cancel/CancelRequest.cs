@@ -94,6 +94,8 @@ internal static class CancelRequest
         if (IsIdle(target))
             await Task.Yield();
         target.Canceled?.Invoke();
+        if (!IsIdle(target))
+            GivingUp.Note(target);
         if (target.State == ClientState.Waiting || target.Rerun is { IsPausing: true })
         {
             target.Waiter.IsCancelAsked = true;

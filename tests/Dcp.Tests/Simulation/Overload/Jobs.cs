@@ -1,0 +1,150 @@
+using Dcp.Net.Memory;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>
+/// The jobs of one application. Each runs one transaction on a connection of the application's own pool, and gives up
+/// when its patience ends. An answer is useful if it arrives before that.
+/// </summary>
+internal sealed class Jobs(World world, int seed)
+{
+    private readonly System.Random _random = new(seed);
+    private readonly Stack<SimClient> _idle = new();
+    private readonly List<Task> _tasks = [];
+    private readonly List<double> _useful = [];
+    private readonly List<double> _failed = [];
+
+    internal string Application { get; init; } = "shop";
+
+    internal string User { get; init; } = "alice";
+
+    internal string Database { get; init; } = "app";
+
+    internal string[] Statements { get; init; } = ["sleep 50"];
+
+    /// <summary>Seconds after which an attempt is given up. Each job has one of these.</summary>
+    internal double[] Patience { get; init; } = [1];
+
+    /// <summary>The share of jobs that give up by a cancel request. The others close their connection.</summary>
+    internal double Cancelling { get; init; } = 0.5;
+
+    internal int Attempts { get; init; } = 1;
+
+    /// <summary>The longest time of a useful attempt, in seconds.</summary>
+    internal double Slowest { get; private set; }
+
+    internal int Started { get; private set; }
+
+    /// <summary>Seconds on the world's clock.</summary>
+    internal double Now => world.Network.Outside.Clock.GetElapsedTime(0).TotalSeconds;
+
+    /// <summary>The number of useful answers from this time on.</summary>
+    internal int UsefulSince(double time = 0) => _useful.Count(at => at >= time);
+
+    /// <summary>The number of attempts that were given up or refused from this time on.</summary>
+    internal int FailedSince(double time = 0) => _failed.Count(at => at >= time);
+
+    /// <summary>Lets jobs arrive at random from now on, whether earlier ones have ended or not.</summary>
+    internal Jobs Arrive(double perSecond, double seconds) => Start(() => ArriveAsync(perSecond, Now + seconds));
+
+    /// <summary>Starts workers that each begin a job as soon as their last one has ended.</summary>
+    internal Jobs Work(int workers, double seconds)
+    {
+        var end = Now + seconds;
+        for (var i = 0; i < workers; i++)
+            Start(() => WorkAsync(end));
+        return this;
+    }
+
+    /// <summary>Checks that all jobs have ended, and throws their errors.</summary>
+    internal void AssertEnded() =>
+        Assert.All(_tasks, task => Assert.True(task.IsCompletedSuccessfully, task.Exception?.ToString()));
+
+    private Jobs Start(Func<Task> work)
+    {
+        MemoryTransport.Within(world.Network.Outside, () => _tasks.Add(work()));
+        return this;
+    }
+
+    private async Task ArriveAsync(double perSecond, double end)
+    {
+        while (Now < end)
+        {
+            _tasks.Add(RunAsync());
+            await PassAsync(-Math.Log(1 - _random.NextDouble()) / perSecond);
+        }
+    }
+
+    private async Task WorkAsync(double end)
+    {
+        while (Now < end)
+            await RunAsync();
+    }
+
+    private async Task RunAsync()
+    {
+        Started++;
+        var (patience, cancels) = (Patience[_random.Next(Patience.Length)], _random.NextDouble() < Cancelling);
+        for (var attempt = 0; attempt < Attempts && !await TryAsync(patience, cancels); attempt++)
+            await PassAsync(0.05);
+    }
+
+    private async Task<bool> TryAsync(double patience, bool cancels)
+    {
+        var began = Now;
+        var client = _idle.TryPop(out var idle) ? idle : await LogInAsync(patience);
+        var isUseful = client.IsReady;
+        Answer? answer = null;
+        for (var i = 0; i < Statements.Length && isUseful; i++)
+        {
+            client.Query(Statements[i]);
+            client.Patience = TimeSpan.FromSeconds(Math.Max(0, began + patience - Now));
+            answer = await client.AnswerAsync();
+            isUseful = answer is { Error: null };
+        }
+
+        (isUseful ? _useful : _failed).Add(Now);
+        if (isUseful)
+            Slowest = Math.Max(Slowest, Now - began);
+        if (answer is null && cancels && client.IsReady && !client.IsClosed)
+            answer = await CancelAsync(client);
+        if (answer is { Status: not TransactionStatus.Idle })
+        {
+            client.Query("rollback");
+            answer = await client.AnswerAsync();
+        }
+
+        if (answer is null)
+            client.Close();
+        else
+            _idle.Push(client);
+        return isUseful;
+    }
+
+    private async Task<SimClient> LogInAsync(double patience)
+    {
+        var client = (await world.ConnectAsync())!;
+        client.LogIn(User, Database, World.Password, ("application_name", Application));
+        client.Patience = TimeSpan.FromSeconds(patience);
+        await client.LoggedInAsync();
+        return client;
+    }
+
+    private async Task<Answer?> CancelAsync(SimClient client)
+    {
+        var request = (await world.ConnectAsync())!;
+        request.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span));
+        await request.AnswerAsync();
+        request.Close();
+        client.Patience = TimeSpan.FromSeconds(2);
+        return await client.AnswerAsync();
+    }
+
+    private Task PassAsync(double seconds)
+    {
+        TaskCompletionSource over = new();
+        world.Network.Outside.Schedule(TimeSpan.FromSeconds(seconds), over.SetResult);
+        return over.Task;
+    }
+}

@@ -1,0 +1,124 @@
+using CsCheck;
+
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>The order of the queue when clients give up. A pool of 4 can answer 80 statements of 50 ms a second.</summary>
+public sealed class OrderTests
+{
+    private const int Size = 4;
+    private const int Capacity = 80;
+
+    [Theory]
+    [InlineData(1.2, 1, 0.5)]
+    [InlineData(2, 1, 0)]
+    [InlineData(2, 1, 1)]
+    [InlineData(2, 4, 0.5)]
+    [InlineData(10, 1, 0.5)]
+    public async Task Answers_stay_useful_when_clients_give_up_and_retry(double load, int reactors, double cancelling)
+    {
+        await using var world = Start(reactors);
+        var jobs = new Jobs(world, 1) { Cancelling = cancelling, Attempts = 3 }.Arrive(load * Capacity, 10);
+        var began = jobs.Now;
+        world.AdvanceSeconds(10);
+        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 8 * Capacity, 8 * Capacity + Size);
+
+        // Only the retries of the overload's own jobs still fail.
+        jobs.Arrive(Capacity / 2, 10);
+        world.AdvanceSeconds(14);
+        Assert.Equal(0, jobs.FailedSince(began + 14));
+        End(world, jobs);
+    }
+
+    [Fact]
+    public Task Any_mix_of_patience_keeps_answers_useful_and_starves_no_client() =>
+        Gen.Select(Gen.Int[0, 9999], Gen.Int[1, 4], Gen.Int[2, 5], Gen.Double[0.3, 2].Array[1, 3], Gen.Bool)
+            .Seeded()
+            .SampleAsync(
+                async (seed, reactors, load, patience, isTransaction) =>
+                {
+                    await using var world = Start(reactors, seed);
+                    string[] statements = isTransaction ? ["begin", "sleep 25", "sleep 25", "commit"] : ["sleep 50"];
+                    Jobs hasty = new(world, seed) { Patience = patience, Statements = statements };
+                    Jobs patient = new(world, seed + 1) { Patience = [100] };
+                    var began = hasty.Arrive(load * Capacity, 10).Now;
+                    patient.Arrive(Capacity / 10, 10);
+                    world.AdvanceSeconds(10);
+                    var useful = hasty.UsefulSince(began + 3) + patient.UsefulSince(began + 3);
+                    Assert.InRange(useful, 0.9 * 7 * Capacity, 7 * Capacity + Size);
+
+                    world.AdvanceSeconds(5);
+                    Assert.Equal(patient.Started, patient.UsefulSince());
+                    Assert.InRange(patient.Slowest, 0, (1.25 * patience.Max()) + 1);
+                    End(world, hasty, patient);
+                },
+                iter: 8,
+                threads: 1
+            );
+
+    [Fact]
+    public async Task Busy_clients_that_fit_their_patience_stop_failing_after_a_stall()
+    {
+        await using var world = Start();
+        var jobs = new Jobs(world, 1).Work(workers: Capacity / 2, seconds: 20);
+        var began = jobs.Now;
+        world.AdvanceSeconds(2);
+        world.Database.Stall(true);
+        world.AdvanceSeconds(3);
+        world.Database.Stall(false);
+        world.AdvanceSeconds(17);
+
+        Assert.NotEqual(0, jobs.FailedSince(began));
+        Assert.Equal(0, jobs.FailedSince(began + 8));
+        End(world, jobs);
+    }
+
+    [Theory]
+    [InlineData(2, 0, "0 1 2 3")]
+    [InlineData(3, 0, "3 2 1 0")]
+    [InlineData(3, 11, "0 1 2 3")]
+    public async Task The_newest_client_is_first_only_after_several_have_given_up(int gone, int pause, string order)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var holder = world.Login();
+        holder.Ask("begin");
+        var leaving = Wait(world, gone);
+        world.AdvanceSeconds(1);
+        foreach (var client in leaving)
+            client.Close();
+        world.AdvanceSeconds(pause);
+        Wait(world, 4);
+        holder.Ask("commit");
+
+        Assert.Equal(order, string.Join(' ', world.Database.ExecutedOf("echo").Select(text => text[5..])));
+        world.AssertClean();
+    }
+
+    internal static World Start(int reactors = 1, int? seed = null, string settings = "") =>
+        World.Start(
+            new WorldOptions
+            {
+                Reactors = reactors,
+                Seed = seed,
+                Settings = $"default_pool_size = {Size}\nmax_client_conn = 10000\nlog_connections = 0\n{settings}",
+            }
+        );
+
+    internal static void End(World world, params Jobs[] all)
+    {
+        foreach (var jobs in all)
+            jobs.AssertEnded();
+        world.AssertClean();
+    }
+
+    private static SimClient[] Wait(World world, int count)
+    {
+        SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => world.Login())];
+        foreach (var (number, client) in clients.Index())
+        {
+            client.Query($"echo {number}");
+            world.Run();
+        }
+
+        return clients;
+    }
+}
