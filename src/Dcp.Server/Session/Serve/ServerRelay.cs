@@ -44,6 +44,8 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// <summary>The present transaction has changed the schema.</summary>
     private bool _hasChangedSchema;
 
+    internal bool HasChangedSchema => _hasChangedSchema;
+
     /// <summary>The process id that the client was given at its login.</summary>
     internal int ClientId { get; set; }
 
