@@ -16,6 +16,8 @@ internal sealed class ScriptedOwner
         if (
             status == TransactionStatus.Idle
             || _name is null
+            // dcp's own, after the client has disconnected. Clients send their name.
+            || statement.Text == "ROLLBACK"
             || statement.Verb is not ("begin" or "commit" or "rollback" or "echo")
         )
             return;
