@@ -13,6 +13,12 @@ internal sealed partial class ClientSession
     /// <summary>The session ends because the client has disconnected, not because dcp has ended it.</summary>
     internal bool HasDisconnected => !IsStopped && !_hasFailed;
 
+    /// <summary>
+    /// The client's server may have prepared statements that no other client may meet: under the client's own names, or
+    /// for tables that a rollback removes. Set at the end of the session, before the lease forgets them.
+    /// </summary>
+    internal bool SpoilsServer { get; private set; }
+
     /// <summary>Ends this client after an error in dcp. Other clients are not affected.</summary>
     internal void FailInternally(Exception exception)
     {
@@ -137,6 +143,7 @@ internal sealed partial class ClientSession
         }
 
         Listening.End(this);
+        SpoilsServer = UsedStatements?.Loans is { IsOpen: true } || ToClient.HasChangedSchema;
         if (Lease.Server is not null)
             Lease.Return(isLeaving: true);
     }

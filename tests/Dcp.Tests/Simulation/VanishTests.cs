@@ -46,13 +46,13 @@ public sealed class VanishTests
         world.AdvanceSeconds(1);
 
         Assert.Equal(cancels, world.Database.Cancels);
-        Assert.Empty(world.Database.Backends);
+        Assert.Equal((cancels, 1 - cancels), (world.Pool().Idle, world.Pool().Active));
         world.AssertClean();
     }
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_client_in_a_transaction_costs_its_server(Way way)
+    public async Task A_client_in_a_transaction_leaves_its_server_rolled_back(Way way)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -62,25 +62,30 @@ public sealed class VanishTests
         world.Run();
         End(world, one, way);
 
-        Assert.NotEqual(pid, other.Take().Row);
+        var answer = other.Take();
+        Assert.Equal((pid, TransactionStatus.Idle), (answer.Row, answer.Status));
+        Assert.Single(world.Database.ExecutedOf("ROLLBACK"));
         Assert.Single(world.Database.Backends);
         world.AssertClean();
     }
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_client_in_mid_query_costs_its_server(Way way)
+    public async Task A_client_in_mid_query_leaves_its_server_when_the_query_has_ended(Way way)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.Query("sleep 60000");
+        one.Query("sleep 5000");
         world.Run();
         other.Query("echo other");
         world.Run();
         End(world, one, way);
+        world.AdvanceSeconds(4.9);
+        Assert.Equal(0, other.Answers);
+        world.AdvanceSeconds(0.2);
 
         Assert.Equal("other", other.Take().Row);
-        Assert.Equal(2, world.Database.LoginCount);
+        Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
 

@@ -22,6 +22,7 @@ public sealed partial record PoolerSettings
     public TimeSpan PinnedIdleTimeout { get; init; }
     public TimeSpan QueryTimeout { get; init; }
     public TimeSpan QueryWaitTimeout { get; init; }
+    public TimeSpan AbandonedTimeout { get; init; }
     public TimeSpan CancelWaitTimeout { get; init; }
     public TimeSpan IdleTransactionTimeout { get; init; }
     public TimeSpan TransactionTimeout { get; init; }
@@ -148,6 +149,13 @@ internal static class TimeoutSettings
                 + "advisory lock fill the pool, enlarge it, or give the clients that use the lock an entry of "
                 + "their own in [databases]."
         ).PerDatabaseAndUser(),
+        new TimeSetting(
+            "abandoned_timeout = 30",
+            s => s.AbandonedTimeout,
+            (s, v) => s with { AbandonedTimeout = v },
+            "How long a statement keeps its server's place in the pool after its client has disconnected. "
+                + "Then dcp closes the server; 0 is unlimited. See docs/overload.md."
+        ).PerDatabase(),
         new TimeSetting(
             "cancel_wait_timeout = 10",
             s => s.CancelWaitTimeout,

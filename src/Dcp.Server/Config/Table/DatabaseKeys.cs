@@ -74,8 +74,8 @@ internal static class DatabaseKeys
             "cancel_abandoned",
             Kinds.Boolean,
             (d, v) => d with { CancelsAbandoned = v },
-            "Cancels what still runs in the database for a client that has disconnected, so that the "
-                + "pool's size also limits the load there (0)."
+            "Cancels what still runs in the database for a client that has disconnected, so that its "
+                + "server is free sooner (0). See docs/overload.md."
         ),
         Key(
             "harmless_functions",

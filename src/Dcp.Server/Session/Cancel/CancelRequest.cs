@@ -124,19 +124,12 @@ internal static class CancelRequest
     private static bool IsIdle(ClientSession client) =>
         client.State != ClientState.Waiting && client.Lease.Server is null or { Replies.IsBusy: false, Startup: null };
 
-    /// <summary>Cancels the query of a server whose client has gone, and closes the server. On its reactor.</summary>
-    internal static async Task EndAsync(ServerConnection server, TimeSpan limit, string reason)
-    {
-        server.Owner = null;
-        try
-        {
-            await SendAsync(server, limit);
-        }
-        finally
-        {
-            server.Pool.Discard(server, reason);
-        }
-    }
+    /// <summary>
+    /// Cancels the query of a server whose client has disconnected. True if the database has confirmed it. On the
+    /// server's reactor.
+    /// </summary>
+    internal static async Task<bool> SendAsync(ServerConnection server) =>
+        await SendAsync(server, server.Pool.Set.Catalog.Settings.CancelWaitTimeout) == Outcome.Confirmed;
 
     private enum Outcome
     {

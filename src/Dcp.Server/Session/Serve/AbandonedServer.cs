@@ -1,37 +1,159 @@
+using Dcp.Net;
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>A server that is not in sync at the end of its lease. On its reactor.</summary>
-internal static class AbandonedServer
+/// <summary>
+/// A server that is not in sync at the end of its lease. If its client has disconnected, the server keeps its place in
+/// the pool until its statements have ended, because PostgreSQL runs them even on a closed connection. Then its
+/// transaction is rolled back, and it is cleaned for the next client. On its reactor.
+/// </summary>
+internal sealed class AbandonedServer
 {
+    private const string NotReady = "client disconnect while server was not ready";
+
     /// <summary>
-    /// Closes the server. If its client has disconnected during a query, PostgreSQL notices that only when it sends the
-    /// next row. If the database entry asks for it, dcp first cancels the query, and only then frees the server's place
-    /// in the pool.
+    /// Limit of bytes that are dropped. A server that sends more notices a closed connection with its next rows.
     /// </summary>
-    /// <param name="isHalf">The server has received part of a message.</param>
-    /// <param name="isLeaving">The client disconnects.</param>
-    internal static void Close(ClientSession session, ServerConnection server, bool isHalf, bool isLeaving)
+    private const int MostDropped = 1024 * 1024;
+
+    /// <summary>
+    /// Time between two checks for a reason to stop waiting. A cancel request is also repeated then, because one that
+    /// arrives between two statements has no effect.
+    /// </summary>
+    private static readonly TimeSpan s_beat = TimeSpan.FromMilliseconds(200);
+
+    private readonly SessionHost _host;
+    private readonly ServerConnection _server;
+    private readonly AbandonedAnswers _answers;
+    private readonly bool _isReset;
+    private readonly bool _cancels;
+    private readonly long _since;
+    private readonly TimeSpan _limit;
+
+    private AbandonedServer(ClientSession session, ServerConnection server, bool isHalf)
     {
-        var reason = WhyUnusable(server, isHalf, isLeaving);
-        if (
-            isLeaving
-            && server.Pool.Database.Config.CancelsAbandoned
-            && server is { Replies.IsBusy: true, Connection.IsAlive: true }
-        )
-            _ = session.Host.Log.WatchAsync(
-                CancelRequest.EndAsync(server, session.Host.Settings.CancelWaitTimeout, reason),
-                server.LogName
-            );
-        else
-            server.Pool.Discard(server, reason);
+        (_host, _server, _since) = (session.Host, server, server.Reactor.Now);
+        _isReset = server.Pool.IsAlwaysReset || session.Mode == PoolMode.Session;
+        _cancels = server.Pool.Database.Config.CancelsAbandoned;
+        _limit = server.Pool.Settings.AbandonedTimeout;
+        _answers = new AbandonedAnswers(server)
+        {
+            IsLost =
+                isHalf
+                || !session.HasDisconnected
+                || !session.ToClient.IsBetweenMessages
+                || session.Rerun is { AwaitsLife: true },
+            IsSpoiled = session.FollowedState?.EndLease(isLeaving: true) == CleaningNeed.Close || session.SpoilsServer,
+        };
     }
 
-    private static string WhyUnusable(ServerConnection server, bool isHalf, bool isLeaving)
+    /// <summary>Reuses or closes the server.</summary>
+    /// <param name="isHalf">The server has received part of a message.</param>
+    /// <param name="isLeaving">The client's session ends.</param>
+    internal static void Close(ClientSession session, ServerConnection server, bool isHalf, bool isLeaving)
     {
+        var cancels = server.Pool.Database.Config.CancelsAbandoned && server.Replies.IsBusy;
         if (!isLeaving)
-            return isHalf ? "server got half a message" : "server not in sync";
-        return server.Connection!.IsAlive ? "client disconnect while server was not ready" : ServerConnection.Crashed;
+            server.Pool.Discard(server, isHalf ? "server got half a message" : "server not in sync");
+        else if (!server.Connection!.IsAlive)
+            server.Pool.Discard(server, ServerConnection.Crashed);
+        // dcp's own time limits and KILL must also free a server that hangs.
+        else if (!session.HasDisconnected && !cancels)
+            server.Pool.Discard(server, NotReady);
+        else
+            _ = session.Host.Log.WatchAsync(new AbandonedServer(session, server, isHalf).RunAsync(), server.LogName);
+    }
+
+    private async Task RunAsync()
+    {
+        var reason = "internal error";
+        try
+        {
+            reason = await AwaitEndAsync() ?? await RollBackAsync();
+        }
+        finally
+        {
+            if (reason is not null)
+                _server.Pool.Discard(_server, reason);
+        }
+
+        if (reason is null && _isReset)
+            await Cleaning.ReturnAsync(_server, _host.Settings.ServerResetQuery);
+        else if (reason is null)
+            await Cleaning.ReturnAsync(_server, isNeeded: true, keepsSequences: false);
+    }
+
+    /// <summary>Waits until the server runs nothing. Returns the reason to close it; null if it may stay.</summary>
+    private async Task<string?> AwaitEndAsync()
+    {
+        var (connection, reactor) = (_server.Connection!, _server.Reactor);
+        Signal signal = new(reactor);
+        connection.Owner = signal;
+        SendEndMark();
+        (int Finished, long At)? canceled = null;
+        while (true)
+        {
+            _answers.Read();
+            if (_answers.AreComplete)
+                return _answers.IsSpoiled ? NotReady : null;
+            if (!connection.IsAlive || _answers.Dropped > MostDropped || (_answers.IsLost && !_server.Replies.IsBusy))
+                return NotReady;
+            if (_limit > TimeSpan.Zero && reactor.Elapsed(_since, reactor.Now) >= _limit)
+                return "abandoned_timeout";
+            if (_cancels && _server.Replies.IsBusy && IsCancelDue(canceled))
+            {
+                canceled = (_answers.Finished, reactor.Now);
+                if (!await CancelRequest.SendAsync(_server) || _server.IsCockroach)
+                    return NotReady;
+                continue;
+            }
+
+            if (IsUnwanted)
+                return _server.CloseNeeded ?? NotReady;
+            // The server ends its statements, finds no further request, rolls back and closes the connection.
+            if (_answers.IsLost)
+                connection.ShutdownOutput();
+            using Deadline beat = new(signal, s_beat);
+            await signal.WaitAsync();
+        }
+    }
+
+    /// <summary>
+    /// Sends an empty query behind the client's requests. A failed COPY may have swallowed one of them, whose answer
+    /// then never comes. The answer to the empty query shows that. The Sync ends the skipping after an error.
+    /// </summary>
+    private void SendEndMark()
+    {
+        _answers.Read();
+        if (_answers.IsLost || !_server.Replies.IsBusy)
+            return;
+        FrontendMessages.WriteSync(_server.Connection!);
+        _server.Replies.Sent(Request.Sync);
+        FrontendMessages.WriteQuery(_server.Connection!, "");
+        _server.Replies.Sent(Request.Query);
+        _server.Connection!.Flush();
+    }
+
+    /// <summary>PAUSE, KILL, a shutdown, an upgrade or a failover would have to wait for the server.</summary>
+    private bool IsUnwanted =>
+        _server.CloseNeeded is not null || _host.RefusingServers is not null || _server.Pool.Set.IsDeparting;
+
+    /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>
+    private bool IsCancelDue((int Finished, long At)? canceled) =>
+        canceled is not { } last
+        || last.Finished != _answers.Finished
+        || _server.Reactor.Elapsed(last.At, _server.Reactor.Now) >= s_beat;
+
+    /// <summary>Ends the client's transaction. Returns the reason to close the server; null if it may stay.</summary>
+    private async Task<string?> RollBackAsync()
+    {
+        if (_server.CloseNeeded is { } reason)
+            return reason;
+        if (_server.Replies.Status != TransactionStatus.Idle)
+            await ServerQuery.RunAsync(_server, "ROLLBACK");
+        return _server.IsUsable ? null : NotReady;
     }
 }

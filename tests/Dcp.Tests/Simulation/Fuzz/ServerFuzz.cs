@@ -19,7 +19,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         new()
         {
             Databases = "app = host=10.0.0.1\nevil = host=10.0.0.2",
-            Settings = "default_pool_size = 1\nserver_tls_sslmode = disable",
+            Settings = "default_pool_size = 1\nserver_tls_sslmode = disable\nabandoned_timeout = 15",
             Reactors = Seed % 3 == 0 ? 2 : 1,
         };
 
@@ -27,7 +27,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
 
     /// <summary>
     /// A server that has said half of something may be waiting for the rest when the pooler asks it something:
-    /// server_connect_timeout.
+    /// server_connect_timeout. If its client has disconnected meanwhile: abandoned_timeout.
     /// </summary>
     protected override int Patience => 20;
 

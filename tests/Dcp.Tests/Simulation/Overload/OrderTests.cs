@@ -26,6 +26,7 @@ public sealed class OrderTests
         jobs.Arrive(Capacity / 2, 10);
         world.AdvanceSeconds(14);
         Assert.Equal(0, jobs.FailedSince(began + 14));
+        Assert.Equal(Size, world.Database.LoginCount);
         End(world, jobs);
     }
 
@@ -49,6 +50,7 @@ public sealed class OrderTests
                     world.AdvanceSeconds(5);
                     Assert.Equal(patient.Started, patient.UsefulSince());
                     Assert.InRange(patient.Slowest, 0, (1.25 * patience.Max()) + 1);
+                    Assert.Equal(Size, world.Database.LoginCount);
                     End(world, hasty, patient);
                 },
                 iter: 8,
