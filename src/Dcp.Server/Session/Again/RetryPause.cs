@@ -7,6 +7,13 @@ internal static class RetryPause
     private static readonly TimeSpan s_longest = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
+    /// Nothing runs again while the pool is overloaded. A retry keeps its server through the pause and the next run,
+    /// while other clients give up waiting for one.
+    /// </summary>
+    internal static bool IsSuspended(ClientSession session) =>
+        session.ServerPool.UnderLock(static state => state.Overload.IsAcute);
+
+    /// <summary>
     /// The pause doubles with each attempt, and differs between clients, so that those that collided do not collide
     /// again. It uses no random numbers, so that simulations can be repeated.
     /// </summary>
