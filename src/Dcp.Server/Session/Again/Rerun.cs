@@ -284,6 +284,7 @@ internal sealed class Rerun(ClientSession session)
     private int MostRuns(RerunReasons conflict) =>
         conflict switch
         {
+            not RerunReasons.None when RetryPause.IsSuspended(session) => 0,
             RerunReasons.Statement => session.Pool!.Settings.RetrySerialization,
             RerunReasons.Transaction => session.Pool!.Settings.RetryTransactions,
             _ => 0,
