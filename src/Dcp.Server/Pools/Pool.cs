@@ -103,7 +103,10 @@ internal sealed partial class Pool
     internal PoolError? LoginFailure => UnderLock(static state => state.LoginFailure);
 
     /// <summary>The time since which the longest-idle server is idle; null if none is. Any thread.</summary>
-    internal long? OldestIdle => UnderLock(static state => state.OldestIdle);
+    internal long? OldestIdle => UnderLock(static state => state.Lendable.Idle?.IdleSince);
+
+    /// <inheritdoc cref="PoolTerms.History"/>
+    internal PlaceHistory History => _terms.History;
 
     /// <summary>
     /// The time since which <see cref="Care"/> has seen neither client nor server, or null. Any thread.

@@ -97,8 +97,9 @@ internal sealed partial class PoolState
 
     internal long? OldestWait => (_waiting.First(ServerKind.Shared) ?? _waiting.First(ServerKind.Own))?.Since;
 
-    /// <summary>The time since which the longest-idle server is idle; null if none is.</summary>
-    internal long? OldestIdle => _shared.IdleEnd(first: true)?.IdleSince;
+    /// <summary>The number of shared servers, and the times of the one that has been idle longest, if any.</summary>
+    internal (int Count, (long ConnectedAt, long IdleSince)? Idle) Lendable =>
+        (_shared.Count, _shared.IdleEnd(first: true) is { } idle ? (idle.ConnectedAt, idle.IdleSince) : null);
 
     /// <summary>The time at which <see cref="Care"/> first saw neither client nor server.</summary>
     internal long? UnusedSince { get; private set; }
@@ -211,6 +212,8 @@ internal sealed partial class PoolState
             return PoolDecision.Close(server, PoolReason.Gone);
         if ((_terms.IsOver ? PoolReason.AboveShare : ReasonToClose(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
+        if (_terms.Yield(server, _shared.Count == 1, _waiting.Count > 0, now) is { } limit)
+            return PoolDecision.Close(server, PoolReason.EvictedFor(limit));
         var mayLend = _waiting.Count > 0 && (_mostInUse == 0 || InUse <= _mostInUse);
         var next = mayLend
             ? _waiting.Order?.Choose(_waiting, home, InUse, now) ?? _waiting.NextFor(home, MayPass)
@@ -403,7 +406,8 @@ internal sealed partial class PoolState
             return new PoolDecision(PoolStep.MakeRoom, PoolReason.Full, Client: client);
         }
 
-        if (TakePlace(client.Kind) is { } obstacle)
+        var isFirst = client.Kind == ServerKind.Listening || Of(client.Kind).Count == 0;
+        if (TakePlace(client.Kind, isFirst ? PlaceNeed.First : PlaceNeed.More) is { } obstacle)
             return obstacle with { Client = client };
         if (client.Kind == ServerKind.Shared)
             return Opening(client.Home, null, reason);
@@ -425,7 +429,7 @@ internal sealed partial class PoolState
             _toReplace = 0;
         if (isBelow ? now < _minimumAt : _toReplace == 0)
             return PoolDecision.Wait(PoolReason.NobodyWaits);
-        if (TakePlace(ServerKind.Shared) is { } obstacle)
+        if (TakePlace(ServerKind.Shared, PlaceNeed.Spare) is { } obstacle)
             return obstacle.Step == PoolStep.MakeRoom ? PoolDecision.Wait(obstacle.Reason) : obstacle;
         if (!isBelow)
             _toReplace--;
@@ -433,8 +437,8 @@ internal sealed partial class PoolState
     }
 
     /// <summary>Takes a place under the shared limits. Null if there was one.</summary>
-    private PoolDecision? TakePlace(ServerKind kind) =>
-        _terms.TryTake(kind) switch
+    private PoolDecision? TakePlace(ServerKind kind, PlaceNeed need) =>
+        _terms.TryTake(kind, need) switch
         {
             null => null,
             (null, var pause) => PoolDecision.Wait(PoolReason.TooFast) with { Pause = pause },

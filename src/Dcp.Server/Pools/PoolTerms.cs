@@ -13,12 +13,32 @@ internal interface IPoolTerms
     bool IsOver { get; }
 
     /// <summary>Takes a place for one more server. Null if there was one.</summary>
-    PlaceRefusal? TryTake(ServerKind kind);
+    PlaceRefusal? TryTake(ServerKind kind, PlaceNeed need);
+
+    /// <summary>
+    /// Decides whether a server that came back has to make room for another pool. Returns the limit that they share;
+    /// null if the server may stay. The caller closes it.
+    /// </summary>
+    /// <param name="isOnly">The pool has no other server.</param>
+    Budget? Yield(PooledServer server, bool isOnly, bool hasWaiters, long now);
 
     /// <summary>Creates a server that is to be opened.</summary>
     /// <param name="home">Index of its reactor.</param>
     /// <param name="client">The client that has the server alone, or null.</param>
     PooledServer Create(int home, Waiter? client);
+}
+
+/// <summary>The urgency of a new server, which decides between pools at a shared limit.</summary>
+internal enum PlaceNeed : byte
+{
+    /// <summary>No client waits for it.</summary>
+    Spare,
+
+    /// <summary>Clients wait, and the pool has other servers for them.</summary>
+    More,
+
+    /// <summary>Clients wait, and the pool has no server for them. It makes a claim: see <see cref="Turns"/>.</summary>
+    First,
 }
 
 /// <summary>The reason why no further server may be opened now.</summary>
@@ -29,6 +49,9 @@ internal readonly record struct PlaceRefusal(Budget? Limit, TimeSpan Pause);
 /// <summary>The terms of a running pool. Any thread.</summary>
 internal sealed class PoolTerms(Pool pool) : IPoolTerms
 {
+    /// <summary>The pool's record at shared limits.</summary>
+    internal PlaceHistory History { get; } = new(pool.Set.Turns);
+
     public bool IsPaused => pool.Database.IsPaused || pool.Set.AllPaused;
 
     public int Minimum =>
@@ -40,30 +63,50 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
         (pool.SharesLimits && (pool.Share.IsOver || pool.Database.Budget.IsOver))
         || pool.Database.Host is { Budget.IsOver: true };
 
-    public PlaceRefusal? TryTake(ServerKind kind)
+    public PlaceRefusal? TryTake(ServerKind kind, PlaceNeed need)
     {
         Enter();
-        if (TryTakeOwn(kind) is { } refusal)
+        var (turns, now) = (pool.Set.Turns, pool.Reactors[0].Clock.GetTimestamp());
+        var refusal = TryTakeOwn(kind, need, now);
+        if (refusal is null && HostShare.TryTake(pool, kind, need, now) is { } host)
+        {
+            GiveOwn(kind);
+            refusal = new PlaceRefusal(host, TimeSpan.Zero);
+        }
+
+        var shared = refusal?.Limit == pool.Share ? null : refusal?.Limit;
+        if (need != PlaceNeed.Spare && shared is not null)
+        {
+            shared.Want(until: now + turns.Length);
+            History.Refused(now);
+        }
+
+        if (need != PlaceNeed.First)
             return refusal;
-        if (HostShare.TryTake(pool, kind) is not { } limit)
-            return null;
-        GiveOwn(kind);
-        return new PlaceRefusal(limit, TimeSpan.Zero);
+        History.NeedsFirst(now);
+        if (refusal is null)
+            turns.End(pool, kind);
+        else
+            turns.Refused(pool, kind, shared, now);
+        return refusal;
     }
 
-    /// <summary>As <see cref="TryTake"/>, under the limits of the pool, its database and its user.</summary>
-    private PlaceRefusal? TryTakeOwn(ServerKind kind)
+    public Budget? Yield(PooledServer server, bool isOnly, bool hasWaiters, long now) =>
+        pool.Set.Turns.HasClaims ? YieldToClaim(server, isOnly, hasWaiters, now) : null;
+
+    /// <summary>Takes a place under the limits of the pool, its database and its user. Null if there was one.</summary>
+    private PlaceRefusal? TryTakeOwn(ServerKind kind, PlaceNeed need, long now)
     {
         // Connections that listen do not count towards the pool's size, and so not towards this node's share of it.
         if (kind != ServerKind.Listening && !pool.Share.TryTake())
             return new PlaceRefusal(pool.Share, TimeSpan.Zero);
-        if (!pool.Database.Budget.TryTake())
+        if (!TryTake(pool.Database.Budget, kind, need, now))
         {
             GiveShare(kind);
             return new PlaceRefusal(pool.Database.Budget, TimeSpan.Zero);
         }
 
-        if (!pool.User.Budget.TryTake())
+        if (!TryTake(pool.User.Budget, kind, need, now))
         {
             pool.Database.Budget.Give();
             GiveShare(kind);
@@ -100,8 +143,33 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
     /// <summary>Frees the place of a closed server.</summary>
     internal void Give(ServerKind kind)
     {
+        History.Closed(pool.Reactors[0].Clock.GetTimestamp());
         GiveOwn(kind);
         HostShare.Give(pool);
+    }
+
+    /// <summary>Kept apart from <see cref="Yield"/>, which every transaction calls.</summary>
+    private Budget? YieldToClaim(PooledServer server, bool isOnly, bool hasWaiters, long now)
+    {
+        var (turns, database) = (pool.Set.Turns, pool.Database);
+        if (
+            !database.Budget.IsWanted(now)
+            && !pool.User.Budget.IsWanted(now)
+            && database.Host?.Budget.IsWanted(now) != true
+        )
+            return null;
+        var isNew = now - server.ConnectedAt < turns.Length;
+        if (isNew && (!server.HasServed || (isOnly && (hasWaiters || History.IsBusy))))
+            return null;
+        return turns.Promise(pool, HostShare.MayLend(database), latest: isOnly ? now - turns.Grace : long.MaxValue);
+    }
+
+    /// <summary>Takes a place under a limit of the database or the user, unless it is reserved for another pool.</summary>
+    private bool TryTake(Budget budget, ServerKind kind, PlaceNeed need, long now)
+    {
+        var limit = budget.Limit;
+        var (ahead, _) = pool.Set.Turns.Ahead(pool, kind, need, budget, now);
+        return ahead == 0 ? budget.TryTake() : ahead < limit && budget.TryTake(limit - ahead);
     }
 
     private void GiveOwn(ServerKind kind)

@@ -19,6 +19,9 @@ internal static class WaitEnd
     /// </summary>
     internal static bool Withdraw(this Pool pool, Waiter waiter)
     {
+        // The claim of other clients lapses later, so that those that give up and retry keep their pool's turn.
+        if (waiter.Kind != ServerKind.Shared)
+            pool.Set.Turns.End(pool, waiter.Kind);
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
         if (pool.UnderLock(state => state.Abandon(waiter)))
             return true;

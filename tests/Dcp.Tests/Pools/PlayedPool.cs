@@ -45,7 +45,9 @@ internal sealed class PlayedPool : IPoolTerms
     /// <summary>Not zero: servers are opened too fast.</summary>
     internal TimeSpan Pause { get; set; }
 
-    public PlaceRefusal? TryTake(ServerKind kind) =>
+    public Budget? Yield(PooledServer server, bool isOnly, bool hasWaiters, long now) => null;
+
+    public PlaceRefusal? TryTake(ServerKind kind, PlaceNeed need) =>
         Pause > TimeSpan.Zero ? new PlaceRefusal(null, Pause)
         : Budget.TryTake() ? null
         : new PlaceRefusal(Budget, TimeSpan.Zero);

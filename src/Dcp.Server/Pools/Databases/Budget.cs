@@ -13,6 +13,8 @@ internal sealed class Budget(int limit)
     /// </summary>
     private long _state = (long)limit << 32;
 
+    private long _wantedUntil = long.MinValue;
+
     /// <summary>The setting that the limit comes from, for the reason why a server is closed.</summary>
     internal string Setting { get; init; } = "pool_size";
 
@@ -27,6 +29,11 @@ internal sealed class Budget(int limit)
     /// <summary>More connections exist than the limit allows. A connection that is given back is then closed.</summary>
     internal bool IsOver =>
         Volatile.Read(ref _state) is var state && LimitOf(state) > 0 && TakenOf(state) > LimitOf(state);
+
+    /// <summary>A pool with waiting clients was refused a moment ago.</summary>
+    internal bool IsWanted(long now) => now < Volatile.Read(ref _wantedUntil);
+
+    internal void Want(long until) => Volatile.Write(ref _wantedUntil, until);
 
     /// <summary>Changes the limit. Returns the number of connections taken.</summary>
     internal int SetLimit(int limit)

@@ -5,8 +5,9 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// The connections to one database server, shared by all databases that lead to it (max_host_connections): see
 /// <see cref="SharedPlaces{T}"/>. If none is free, a database that needs one gets one that another database does not
-/// use. If all are in use, it gets one from the database with the most, as soon as a transaction there has ended. One
-/// lock for all; it is held when a server is opened or closed, and never for a transaction. Any thread.
+/// use. If all are in use, it gets one from the database with the most, as soon as a transaction there has ended. Pools
+/// without a server take <see cref="Turns"/>. One lock for all; it is held when a server is opened or closed, and for a
+/// transaction only while such a pool waits. Any thread.
 /// </summary>
 internal sealed class HostShare
 {
@@ -92,13 +93,15 @@ internal sealed class HostShare
     /// <summary>
     /// Takes a place for one more server. Returns the limit if it is reached. The caller holds the pool's lock.
     /// </summary>
-    internal static Budget? TryTake(Pool pool, ServerKind kind)
+    /// <param name="now">A timestamp of the clock.</param>
+    internal static Budget? TryTake(Pool pool, ServerKind kind, PlaceNeed need, long now)
     {
         var database = pool.Database;
+        var ahead = database.Host is { } known ? pool.Set.Turns.Ahead(pool, kind, need, known.Budget, now) : default;
         HostShare host;
         lock (s_gate)
         {
-            if (database.Host is null || database.Host._places.TryTake(database, Now(pool)))
+            if (database.Host?._places.TryTake(database, Now(pool), ahead, need == PlaceNeed.First) != false)
             {
                 database.Places++;
                 return null;
@@ -107,9 +110,17 @@ internal sealed class HostShare
             host = database.Host;
         }
 
-        // This needs the locks of other pools.
-        pool.Reactors[0].Post(() => host.MakeRoom(pool, kind));
+        // This needs the locks of other pools. No other server is closed just to reach min_pool_size.
+        if (need != PlaceNeed.Spare)
+            pool.Reactors[0].Post(() => host.MakeRoom(pool, kind, need));
         return host.Budget;
+    }
+
+    /// <summary>The database has more connections to its host than it is guaranteed.</summary>
+    internal static bool MayLend(Database database)
+    {
+        lock (s_gate)
+            return database.Host?._places is { } places && places.CountOf(database) > places.GuaranteedOf(database);
     }
 
     /// <summary>Takes a place regardless of the limit, because the server is already open.</summary>
@@ -158,22 +169,31 @@ internal sealed class HostShare
 
     /// <summary>
     /// Called if the limit is reached and a client of the pool waits. Makes another pool close an idle server, or makes
-    /// the database with the most connections close one at the end of its transaction.
+    /// the database with the most connections close one at the end of its transaction. A pool's only server is the last
+    /// choice, because its next request would need a login again.
     /// </summary>
-    private void MakeRoom(Pool needy, ServerKind kind)
+    private void MakeRoom(Pool needy, ServerKind kind, PlaceNeed need)
     {
-        // No other server is closed just to reach min_pool_size.
-        if (kind == ServerKind.Shared && !needy.HasWaiters)
+        var turns = needy.Set.Turns;
+        var claimedAt = turns.ClaimedAt(needy, kind);
+        if ((kind == ServerKind.Shared && !needy.HasWaiters) || (need == PlaceNeed.First && claimedAt is null))
             return;
         var now = Now(needy);
         lock (s_gate)
             _places.Want(needy.Database, now);
-        if (FindIdle(needy) is { } idle)
+        var lenders = FindIdle(needy);
+        var takesAny =
+            need == PlaceNeed.First
+            && (!lenders.HasRichPool || needy.Reactors[0].Clock.GetTimestamp() - claimedAt >= turns.Grace);
+        if ((lenders.Spare ?? (takesAny ? lenders.Any : null)) is { } idle)
         {
             idle.EvictOldestIdle(PoolReason.EvictedFor(Budget));
             return;
         }
 
+        // A claim gets the next server that comes back, from whichever pool. A moment's wait is not worth a login.
+        if (need == PlaceNeed.First || !needy.History.IsShort)
+            return;
         Database? lender;
         lock (s_gate)
         {
@@ -194,11 +214,8 @@ internal sealed class HostShare
             pool.GrowForWaiters();
     }
 
-    /// <summary>
-    /// Finds the pool with the server that has been idle longest, in databases with more connections than their
-    /// guarantee.
-    /// </summary>
-    private Pool? FindIdle(Pool needy)
+    /// <summary>Finds idle servers in the pool's own database, and in those with more than their guarantee.</summary>
+    private IdleLenders FindIdle(Pool needy)
     {
         Database[] lenders;
         lock (s_gate)
@@ -208,12 +225,16 @@ internal sealed class HostShare
                     database == needy.Database || _places.CountOf(database) > _places.GuaranteedOf(database)
                 ),
             ];
-        return PoolSet.FindIdle(lenders.SelectMany(database => database.InUse.Find()), needy);
+        return new IdleLenders(lenders.SelectMany(database => database.InUse.Find()), needy);
     }
 
-    /// <summary>Marks one of the servers in use, so that it is closed when its client returns it.</summary>
+    /// <summary>
+    /// Marks one of the servers in use, so that it is closed when its client returns it. A pool keeps its only one.
+    /// </summary>
     private static bool Mark(PoolState state)
     {
+        if (state.Lendable.Count < 2)
+            return false;
         var server = state.Servers.FirstOrDefault(server =>
             server is { State: ServerState.Active, Kind: ServerKind.Shared, CloseNeeded: null }
         );

@@ -27,6 +27,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
 
     internal Catalog Catalog => catalog;
 
+    internal Turns Turns { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
+
     internal LoginNotices Notices { get; } = new();
 
     internal ConnectionIds ConnectionIds { get; } = new();
@@ -245,6 +247,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     /// <summary>Does the regular work for every pool. Called a few times a second.</summary>
     internal void Care()
     {
+        Turns.Care(reactors[0].Clock.GetTimestamp());
         foreach (var pool in All)
             Care(pool);
         foreach (var database in catalog.Databases)
@@ -277,24 +280,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
             needy.Database.Budget == limit ? needy.Database.InUse.Find()
             : needy.User.Budget == limit ? needy.User.InUse.Find()
             : [];
-        FindIdle(sharing, needy)?.EvictOldestIdle(PoolReason.EvictedFor(limit));
-    }
-
-    /// <summary>
-    /// The pool with the server that has been idle longest, except <paramref name="needy"/>; null if there is none.
-    /// </summary>
-    internal static Pool? FindIdle(IEnumerable<Pool> pools, Pool needy)
-    {
-        Pool? found = null;
-        var oldest = long.MaxValue;
-        // At a shared limit, each client that has to wait comes here.
-        foreach (var pool in pools)
-        {
-            if (pool != needy && pool.OldestIdle is { } since && since < oldest)
-                (found, oldest) = (pool, since);
-        }
-
-        return found;
+        new IdleLenders(sharing, needy).Any?.EvictOldestIdle(PoolReason.EvictedFor(limit));
     }
 
     /// <summary>

@@ -66,11 +66,17 @@ internal sealed class SharedPlaces<T>(Budget total, long memory, Func<T, bool> h
     /// <summary>Maximum number of places that an owner can ever have: all that are not reserved for others.</summary>
     internal int MostOf(T owner) => total.Limit - ((_owners * _guaranteed) - GuaranteedOf(owner));
 
-    internal bool TryTake(T owner, long now)
+    /// <summary>The number of free places that are not guaranteed to an owner.</summary>
+    internal int Free => total.Limit - total.Taken - Kept;
+
+    /// <param name="ahead">Number of places that are reserved for other requests, and how many of these are the
+    /// owner's.</param>
+    /// <param name="isUrgent">Owners with fewer places have no priority.</param>
+    internal bool TryTake(T owner, long now, (int All, int Own) ahead = default, bool isUrgent = false)
     {
         var own = Find(owner);
-        var isSure = own.Count < own.Guaranteed;
-        if ((!isSure && (total.Limit - total.Taken <= Kept || MustWait(own, now))) || !total.TryTake())
+        var isSure = own.Count + ahead.Own < own.Guaranteed;
+        if ((!isSure && (Free <= ahead.All || (!isUrgent && MustWait(own, now)))) || !total.TryTake())
         {
             Forget(owner, own);
             return false;

@@ -72,7 +72,7 @@ internal sealed class Jobs(World world, int seed)
         while (Now < end)
         {
             _tasks.Add(RunAsync());
-            await PassAsync(-Math.Log(1 - _random.NextDouble()) / perSecond);
+            await PassAsync(Math.Min(end - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
         }
     }
 
