@@ -69,6 +69,12 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The value of <see cref="Since"/> for the last wait that the client was notified of.</summary>
     internal long NotifiedSince { get; set; } = long.MinValue;
 
+    /// <summary>A time limit for waiting may end before the next heartbeat. True until that is known.</summary>
+    internal bool MayHaveShortLimit { get; set; } = true;
+
+    /// <summary>The timer for the last part of a time limit, which the heartbeat would miss.</summary>
+    internal ReactorTimer? Timer { get; set; }
+
     /// <summary>A cancel request came while the client waited.</summary>
     internal bool IsCancelAsked { get; set; }
 

@@ -126,7 +126,7 @@ internal sealed partial class ClientSession
         );
         // A client in login waits after each message, so it reads the error before it sends again.
         if (_isTold && State != ClientState.Login && !HasNoInput)
-            LingeringClose.Close(Connection);
+            LingeringClose.Close(Connection, State != ClientState.Waiting || WaitingInput.CountRequests(this) is null);
         else
             Connection.Close();
         Host.Left(this);

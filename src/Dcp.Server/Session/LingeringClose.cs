@@ -25,7 +25,9 @@ internal sealed class LingeringClose : IConnectionOwner
         connection.Owner = this;
     }
 
-    internal static void Close(Connection connection)
+    /// <param name="isSending">The client may be in the middle of a message. Otherwise dcp ends its side at once,
+    /// because libpq reports the error only then.</param>
+    internal static void Close(Connection connection, bool isSending)
     {
         connection.Flush();
         if (!connection.IsAlive)
@@ -35,7 +37,10 @@ internal sealed class LingeringClose : IConnectionOwner
         }
 
         LingeringClose farewell = new(connection);
-        farewell.Listen();
+        if (isSending)
+            farewell.Listen();
+        else
+            connection.ShutdownOutput();
         farewell.OnActivity(connection);
     }
 

@@ -9,7 +9,37 @@ internal static class QueueLimit
         "Enlarge the pool, or let the clients that use the lock connect by an entry of their own in [databases].";
 
     /// <summary>Begins the time.</summary>
-    internal static void Begin(ClientSession session) => session.Begin(Activity.Queue);
+    internal static void Begin(ClientSession session)
+    {
+        session.Begin(Activity.Queue);
+        if (session.Waiter.MayHaveShortLimit)
+            Watch(session);
+    }
+
+    /// <summary>Makes a limit end on time, if the next heartbeat would come too late for it.</summary>
+    internal static void Watch(ClientSession session)
+    {
+        if (session.Settings is not { } settings)
+            return;
+        var waited = session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now);
+        var limit = TimeLimit.OfQueue(settings).Limit;
+        session.Waiter.MayHaveShortLimit = IsWithinBeat(limit);
+        if (IsWithinBeat(limit - waited) && session.Waiter.Timer is not { IsPending: true })
+            LookAfter(session, limit - waited);
+    }
+
+    private static bool IsWithinBeat(TimeSpan time) => time > TimeSpan.Zero && time <= SessionSet.BeatTime;
+
+    /// <summary>
+    /// Sets the timer. It is not cancelled when the wait ends, but serves the next ones. So a client with many short
+    /// waits needs few timers.
+    /// </summary>
+    private static void LookAfter(ClientSession session, TimeSpan time) =>
+        session.Waiter.Timer = session.Reactor.Schedule(time, () =>
+        {
+            if (session.Activity == Activity.Queue)
+                SessionCare.Look(session);
+        });
 
     /// <summary>
     /// Adds the explanation to the error at its end, if there is one: clients that wait for an advisory lock have

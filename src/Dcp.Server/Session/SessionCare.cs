@@ -16,10 +16,16 @@ internal static class SessionCare
         if (!session.IsStopped && TimeLimit.Exceeded(session, now) is { } stop)
             session.TimeOver(stop);
         else if (session.State == ClientState.Waiting)
-            NotifyQueued(session, now);
+            LookAtQueue(session, now);
         else if (session.State == ClientState.Active)
             LookAtServer(session, now);
         ClientAge.Look(session, now);
+    }
+
+    private static void LookAtQueue(ClientSession session, long now)
+    {
+        QueueLimit.Watch(session);
+        NotifyQueued(session, now);
     }
 
     /// <summary>Sends the notice of query_wait_notify, once for each wait, and not during the login.</summary>

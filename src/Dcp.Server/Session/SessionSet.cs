@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class SessionSet(Reactor reactor)
 {
-    private static readonly TimeSpan s_beat = TimeSpan.FromMilliseconds(200);
+    internal static readonly TimeSpan BeatTime = TimeSpan.FromMilliseconds(200);
 
     private static readonly StopRequest s_failed = new(
         "internal error",
@@ -25,7 +25,7 @@ internal sealed class SessionSet(Reactor reactor)
     {
         _sessions.Add(session);
         if (_heartbeat is not { IsPending: true })
-            _heartbeat = reactor.Schedule(s_beat, Beat);
+            _heartbeat = reactor.Schedule(BeatTime, Beat);
     }
 
     internal void Remove(ClientSession session) => _sessions.Remove(session);
@@ -51,6 +51,6 @@ internal sealed class SessionSet(Reactor reactor)
     {
         Each(SessionCare.Look);
         if (_sessions.Count > 0)
-            _heartbeat = reactor.Schedule(s_beat, Beat);
+            _heartbeat = reactor.Schedule(BeatTime, Beat);
     }
 }

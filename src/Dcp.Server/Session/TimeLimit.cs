@@ -62,7 +62,7 @@ internal static class TimeLimit
     }
 
     /// <summary>query_wait_timeout, or query_timeout if that is shorter.</summary>
-    private static (TimeSpan Limit, StopRequest Stop) OfQueue(PoolerSettings settings) =>
+    internal static (TimeSpan Limit, StopRequest Stop) OfQueue(PoolerSettings settings) =>
         settings.QueryTimeout > TimeSpan.Zero
         && (settings.QueryWaitTimeout == TimeSpan.Zero || settings.QueryTimeout < settings.QueryWaitTimeout)
             ? (settings.QueryTimeout, StopRequest.QueryTimeoutInQueue)
