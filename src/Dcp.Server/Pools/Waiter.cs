@@ -78,6 +78,9 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>A cancel request came while the client waited.</summary>
     internal bool IsCancelAsked { get; set; }
 
+    /// <summary>The client has waited longer than queue_timeout.</summary>
+    internal bool IsOverdue { get; set; }
+
     /// <summary>Counts a server that was lost on its way. True if there were several in this wait.</summary>
     internal bool HasLostMany()
     {
@@ -90,6 +93,6 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     {
         Since = now;
         Failure = null;
-        Abandoned = IsCancelAsked = false;
+        Abandoned = IsCancelAsked = IsOverdue = false;
     }
 }

@@ -16,16 +16,23 @@ internal static class QueueLimit
             Watch(session);
     }
 
-    /// <summary>Makes a limit end on time, if the next heartbeat would come too late for it.</summary>
+    /// <summary>Applies queue_timeout, and sets a timer if the next heartbeat would come too late for a limit.</summary>
     internal static void Watch(ClientSession session)
     {
         if (session.Settings is not { } settings)
             return;
         var waited = session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now);
-        var limit = TimeLimit.OfQueue(settings).Limit;
-        session.Waiter.MayHaveShortLimit = IsWithinBeat(limit);
-        if (IsWithinBeat(limit - waited) && session.Waiter.Timer is not { IsPending: true })
-            LookAfter(session, limit - waited);
+        var (waiter, fatal, mild) = (session.Waiter, TimeLimit.OfQueue(settings).Limit, settings.QueueTimeout);
+        waiter.MayHaveShortLimit = IsWithinBeat(fatal) || IsWithinBeat(mild);
+        if (mild > TimeSpan.Zero && waited >= mild && !waiter.InLogin)
+        {
+            waiter.IsOverdue = true;
+            session.Signal.Set();
+        }
+
+        var left = (mild > waited && (mild < fatal || fatal == TimeSpan.Zero) ? mild : fatal) - waited;
+        if (IsWithinBeat(left) && waiter.Timer is not { IsPending: true })
+            LookAfter(session, left);
     }
 
     private static bool IsWithinBeat(TimeSpan time) => time > TimeSpan.Zero && time <= SessionSet.BeatTime;

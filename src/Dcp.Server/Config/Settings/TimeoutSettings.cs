@@ -22,6 +22,7 @@ public sealed partial record PoolerSettings
     public TimeSpan PinnedIdleTimeout { get; init; }
     public TimeSpan QueryTimeout { get; init; }
     public TimeSpan QueryWaitTimeout { get; init; }
+    public TimeSpan QueueTimeout { get; init; }
     public TimeSpan AbandonedTimeout { get; init; }
     public TimeSpan CancelWaitTimeout { get; init; }
     public TimeSpan IdleTransactionTimeout { get; init; }
@@ -148,6 +149,13 @@ internal static class TimeoutSettings
             "How long a client may wait for a server. If the log says that clients waiting for an "
                 + "advisory lock fill the pool, enlarge it, or give the clients that use the lock an entry of "
                 + "their own in [databases]."
+        ).PerDatabaseAndUser(),
+        new TimeSetting(
+            "queue_timeout = 0",
+            s => s.QueueTimeout,
+            (s, v) => s with { QueueTimeout = v },
+            "How long a request may wait for a server before it fails with an ordinary error. The client "
+                + "stays connected; 0 is unlimited. See docs/overload.md."
         ).PerDatabaseAndUser(),
         new TimeSetting(
             "abandoned_timeout = 30",

@@ -8,6 +8,15 @@ namespace Dcp.Server.Session;
 /// </content>
 internal static partial class Serve
 {
+    /// <summary>
+    /// The SQLSTATE is that of statement_timeout, which drivers expect on a healthy connection. Npgsql closes its
+    /// connection after 53300.
+    /// </summary>
+    private static readonly ErrorFields s_overdue = ErrorFields.Error(
+        SqlState.QueryCanceled,
+        "queue_timeout: no server became free, and the request was not run"
+    );
+
     private static Next Waiting(ClientSession session)
     {
         var waiter = session.Waiter;
@@ -37,7 +46,24 @@ internal static partial class Serve
             return Next.End;
         }
 
-        return session.IsOver() ? Next.End : Next.Wait;
+        if (session.IsOver())
+            return Next.End;
+        return waiter.IsOverdue && TryRefuseOverdue(session) ? Next.Turn : Next.Wait;
+    }
+
+    /// <summary>
+    /// Refuses a request after queue_timeout. A pipeline keeps waiting: if its first request is a BEGIN, the others
+    /// would run outside of the transaction.
+    /// </summary>
+    private static bool TryRefuseOverdue(ClientSession session)
+    {
+        session.Waiter.IsOverdue = false;
+        if (WaitingInput.CountRequests(session) != 1 || !MayRefuse(session))
+            return false;
+        session.ServerPool.GaveUp(session.Waiter);
+        session.Host.Log.ClientError(session.LogName, s_overdue.Message);
+        Refuse(session, s_overdue);
+        return true;
     }
 
     /// <summary>
@@ -54,14 +80,14 @@ internal static partial class Serve
     }
 
     /// <summary>Refuses a cancelled request that no server has begun.</summary>
-    internal static void Refuse(ClientSession session)
+    internal static void Refuse(ClientSession session) =>
+        Refuse(session, ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request"));
+
+    private static void Refuse(ClientSession session, ErrorFields error)
     {
         session.Rerun?.End();
         var isQuery = session.ToServer.Refuse(session.Connection);
-        BackendMessages.WriteErrorResponse(
-            session.Connection,
-            ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request")
-        );
+        BackendMessages.WriteErrorResponse(session.Connection, error);
         if (isQuery)
             BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
         session.Connection.Flush();

@@ -1,3 +1,5 @@
+using Dcp.Wire;
+
 namespace Dcp.Tests.Simulation.Overload;
 
 /// <summary>The time limits of a client that waits for a server.</summary>
@@ -22,5 +24,59 @@ public sealed class WaitLimitTests
 
         Assert.Equal(("query_wait_timeout", true), (client.Fatal?.Message, client.IsClosed));
         world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(0.05, false)]
+    [InlineData(0.5, false)]
+    [InlineData(0.5, true)]
+    public async Task Queue_timeout_fails_the_request_and_keeps_the_connection(double limit, bool isExtended)
+    {
+        await using var world = World.Start($"default_pool_size = 1\nqueue_timeout = {limit}");
+        var (holder, client) = (world.Login(), world.Login());
+        holder.Ask("begin");
+        if (isExtended)
+            client.Extended("echo never");
+        else
+            client.Query("echo never");
+        world.AdvanceSeconds(limit - 0.001);
+        Assert.Equal(0, client.Answers);
+        world.AdvanceSeconds(0.002);
+
+        var answer = client.Take();
+        Assert.Equal(("57014", false, TransactionStatus.Idle), (answer.SqlState, answer.Error!.IsFatal, answer.Status));
+        holder.Ask("commit");
+        Assert.Equal("again", client.AskExtended("echo again").Row);
+        Assert.Empty(world.Database.ExecutedOf("echo never"));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Queue_timeout_does_not_take_the_BEGIN_from_a_pipeline()
+    {
+        await using var world = World.Start("default_pool_size = 1\nqueue_timeout = 0.5");
+        var (holder, client) = (world.Login(), world.Login());
+        holder.Ask("begin");
+        client.Query("begin");
+        client.Extended("echo inside");
+        world.AdvanceSeconds(2);
+        holder.Ask("commit");
+
+        Assert.Equal("BEGIN", client.Take().Tag);
+        Assert.Equal(TransactionStatus.InTransaction, client.Take().Status);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task With_queue_timeout_an_overload_costs_no_connection()
+    {
+        await using var world = OrderTests.Start(settings: "queue_timeout = 0.25");
+        var jobs = new Jobs(world, 1) { Patience = [100] }.Arrive(400, 10);
+        world.AdvanceSeconds(11);
+
+        Assert.InRange(jobs.UsefulSince(), 0.95 * 800, 830);
+        Assert.InRange(jobs.Slowest, 0, 0.301);
+        Assert.DoesNotContain(world.Log.Lines, line => line.Contains("closing because", StringComparison.Ordinal));
+        OrderTests.End(world, jobs);
     }
 }
