@@ -23,6 +23,15 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
         waiting.Order = order;
     }
 
+    /// <summary>Sets the application of a client, which may have just begun to wait.</summary>
+    internal void Introduce(Waiter client, string application, bool isBackground)
+    {
+        var order = client.Place?.Line is null ? null : waiting.Order;
+        order?.Remove(client);
+        (client.Application, client.IsBackground) = (application, isBackground);
+        order?.Add(client);
+    }
+
     /// <summary>Returns to first come, first served if the overload is over. Called a few times a second.</summary>
     internal void Care(long now)
     {

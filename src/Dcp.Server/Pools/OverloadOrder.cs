@@ -8,7 +8,7 @@ namespace Dcp.Server.Pools;
 /// <list type="number">
 /// <item>A client that has outlasted the patience of the others is patient. The oldest of these gets every other
 /// turn, so no client starves.</item>
-/// <item>Applications share the other turns equally.</item>
+/// <item>Applications share the other turns equally. Those in the background get what is left.</item>
 /// <item>If the queue is too long to be served in time, an application's newest client gets its turn.</item>
 /// <item>Otherwise its oldest client that can still finish gets it. This ends the overload: with the newest first, a
 /// fixed number of busy clients would keep some of them waiting until they give up, forever.</item>
@@ -20,10 +20,11 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
     private const int MostSearched = 16;
 
     private readonly long _period = time.Ticks(TimeSpan.FromMilliseconds(250));
-    private readonly Dictionary<string, ApplicationLine> _lines = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string? Name, bool IsBackground), ApplicationLine> _lines = [];
 
     /// <summary>The applications with a client that can still be served in time. The first one is next.</summary>
     private readonly Chain<ApplicationLine> _rotation = new();
+    private readonly Chain<ApplicationLine> _background = new();
     private long _measuredAt = since;
     private int _turns;
 
@@ -34,9 +35,9 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
     /// <summary>Adds a client behind the others of its application, or in front of them.</summary>
     internal void Add(Waiter client, bool isFirst = false)
     {
-        var name = client.Application ?? "";
+        var name = (client.Application, client.IsBackground);
         if (!_lines.TryGetValue(name, out var line))
-            _lines[name] = line = new ApplicationLine();
+            _lines[name] = line = new ApplicationLine(client.IsBackground);
         var place = client.Place ??= new QueuePlace(client);
         place.Line = line;
         if (isFirst)
@@ -72,13 +73,13 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
         // A client needs time for its transaction too. This leaves room for one of twice the average length.
         var longestWait = shortest - (shortest / 10) - (2 * servers * _interval);
         var isShort = _interval > 0 && waiting.Count * _interval < shortest && longestWait > shortest / 4;
-        while (_rotation.First is { } line)
+        while ((_rotation.First ?? _background.First) is { } line)
         {
             var place = isShort ? OldestSince(line, now - longestWait) : NewestSince(line, now - (longest / 2));
             if (place is null)
                 continue;
-            _rotation.Remove(line);
-            _rotation.AddLast(line);
+            RotationOf(line).Remove(line);
+            RotationOf(line).AddLast(line);
             return Nearby(place, home, 2 * servers, isForward: isShort);
         }
 
@@ -138,19 +139,23 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
         }
     }
 
+    private Chain<ApplicationLine> RotationOf(ApplicationLine line) => line.IsBackground ? _background : _rotation;
+
     private void SetInTime(ApplicationLine line, QueuePlace? place)
     {
         line.InTime = place;
         if (place is null)
             line.Chain?.Remove(line);
         else if (line.Chain is null)
-            _rotation.AddLast(line);
+            RotationOf(line).AddLast(line);
     }
 }
 
 /// <summary>The waiting clients of one application during an overload, in the order of arrival.</summary>
-internal sealed class ApplicationLine : Linked<ApplicationLine>
+internal sealed class ApplicationLine(bool isBackground) : Linked<ApplicationLine>
 {
+    internal bool IsBackground => isBackground;
+
     internal Chain<QueuePlace> Places { get; } = new();
 
     /// <summary>The first client that is not known to be too late; null if there is none.</summary>

@@ -53,9 +53,6 @@ internal sealed partial class Pool
         }
     }
 
-    /// <summary>The number of servers on this host that are to be moved and still exist. Any thread.</summary>
-    internal int CountMoving(Member from) => UnderLock(state => state.CountMoving(from));
-
     /// <summary>
     /// Closes a server on a host that has more than its share, preferably an idle one, and opens another on the host
     /// that lacks it. False if the pool has none there. Any thread.

@@ -84,6 +84,9 @@ internal sealed partial class Pool
     /// <summary>The pool's limits are for all nodes together. Another copy.</summary>
     internal bool SharesLimits { get; private set; }
 
+    /// <summary>Other pools come first at a shared limit (quality_of_service=background). Another copy.</summary>
+    internal bool IsBackground { get; private set; }
+
     /// <summary>The pool was removed and does not come back: a new client gets a new pool.</summary>
     internal bool IsGone { get; set; }
 
@@ -115,10 +118,6 @@ internal sealed partial class Pool
 
     /// <summary>The number of servers that clients use, or would use if there were more. Any thread.</summary>
     internal int Demand => UnderLock(static state => state.Demand);
-
-    /// <summary>The number of servers that are being closed because there are too many. Any thread.</summary>
-    internal int BeingTrimmed =>
-        UnderLock(static state => state.Servers.Count(server => server.CloseNeeded == PoolReason.AboveShare));
 
     /// <summary>The latencies of one kind, over all reactors. Any thread.</summary>
     internal LatencyFigures LatenciesOf(LatencyKind kind)
@@ -307,6 +306,7 @@ internal sealed partial class Pool
 
     private void Remember(PoolerSettings settings)
     {
+        IsBackground = settings.QualityOfService == QualityOfService.Background;
         RunsAgain = settings.RunsAgain;
         IsAlwaysReset = settings.ServerResetQueryAlways;
         SharesLimits = settings.LimitScope == LimitScope.Cluster;

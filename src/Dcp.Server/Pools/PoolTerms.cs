@@ -34,6 +34,9 @@ internal enum PlaceNeed : byte
     /// <summary>No client waits for it.</summary>
     Spare,
 
+    /// <summary>As <see cref="More"/>, for a pool in the background. It gets places that no other pool wants.</summary>
+    Background,
+
     /// <summary>Clients wait, and the pool has other servers for them.</summary>
     More,
 
@@ -66,6 +69,8 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
     public PlaceRefusal? TryTake(ServerKind kind, PlaceNeed need)
     {
         Enter();
+        if (need == PlaceNeed.More && pool.IsBackground)
+            need = PlaceNeed.Background;
         var (turns, now) = (pool.Set.Turns, pool.Reactors[0].Clock.GetTimestamp());
         var refusal = TryTakeOwn(kind, need, now);
         if (refusal is null && HostShare.TryTake(pool, kind, need, now) is { } host)
@@ -75,7 +80,7 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
         }
 
         var shared = refusal?.Limit == pool.Share ? null : refusal?.Limit;
-        if (need != PlaceNeed.Spare && shared is not null)
+        if (need >= PlaceNeed.More && shared is not null)
         {
             shared.Want(until: now + turns.Length);
             History.Refused(now);
@@ -92,7 +97,8 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
     }
 
     public Budget? Yield(PooledServer server, bool isOnly, bool hasWaiters, long now) =>
-        pool.Set.Turns.HasClaims ? YieldToClaim(server, isOnly, hasWaiters, now) : null;
+        (pool.Set.Turns.HasClaims ? YieldToClaim(server, isOnly, hasWaiters, now) : null)
+        ?? (pool.IsBackground && !isOnly ? YieldToForeground(now) : null);
 
     /// <summary>Takes a place under the limits of the pool, its database and its user. Null if there was one.</summary>
     private PlaceRefusal? TryTakeOwn(ServerKind kind, PlaceNeed need, long now)
@@ -164,7 +170,20 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
         return turns.Promise(pool, HostShare.MayLend(database), latest: isOnly ? now - turns.Grace : long.MaxValue);
     }
 
-    /// <summary>Takes a place under a limit of the database or the user, unless it is reserved for another pool.</summary>
+    /// <summary>A limit that is reached while clients of another pool wait for a place, or null.</summary>
+    private Budget? YieldToForeground(long now)
+    {
+        var database = pool.Database;
+        return IsShort(database.Budget) ? database.Budget
+            : IsShort(pool.User.Budget) ? pool.User.Budget
+            : database.Host is { } host && host.Budget.IsWanted(now) && host.IsFull && HostShare.MayLend(database)
+                ? host.Budget
+            : null;
+
+        bool IsShort(Budget budget) => budget.IsWanted(now) && budget.Limit > 0 && budget.Taken >= budget.Limit;
+    }
+
+    /// <summary>Takes a place under a limit of the database or the user, unless it is reserved.</summary>
     private bool TryTake(Budget budget, ServerKind kind, PlaceNeed need, long now)
     {
         var limit = budget.Limit;

@@ -29,8 +29,14 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The place in the order of arrival. <see cref="WaitingLine"/> maintains it.</summary>
     internal long Number { get; set; }
 
-    /// <summary>The name that the client shares its turns under during an overload; null if it has none.</summary>
+    /// <summary>
+    /// The name under which the client shares its turns during an overload; null before its first wait, and for dcp's
+    /// own questions.
+    /// </summary>
     internal string? Application { get; set; }
+
+    /// <summary>The client comes after the others during an overload (quality_of_service=background).</summary>
+    internal bool IsBackground { get; set; }
 
     /// <summary>The place in an <see cref="OverloadOrder"/>; null before the client has met an overload.</summary>
     internal QueuePlace? Place { get; set; }

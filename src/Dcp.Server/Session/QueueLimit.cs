@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -12,11 +13,13 @@ internal static class QueueLimit
     internal static void Begin(ClientSession session)
     {
         session.Begin(Activity.Queue);
+        if (session.Waiter.Application is null)
+            Introduce(session);
         if (session.Waiter.MayHaveShortLimit)
             Watch(session);
     }
 
-    /// <summary>Applies queue_timeout, and sets a timer if the next heartbeat would come too late for a limit.</summary>
+    /// <summary>Applies queue_timeout, and sets a timer if a limit ends before the next heartbeat.</summary>
     internal static void Watch(ClientSession session)
     {
         if (session.Settings is not { } settings)
@@ -33,6 +36,23 @@ internal static class QueueLimit
         var left = (mild > waited && (mild < fatal || fatal == TimeSpan.Zero) ? mild : fatal) - waited;
         if (IsWithinBeat(left) && waiter.Timer is not { IsPending: true })
             LookAfter(session, left);
+    }
+
+    /// <summary>Tells the pool the client's application, as it was at the login.</summary>
+    private static void Introduce(ClientSession session)
+    {
+        var name = session
+            .Identity.Requested.FirstOrDefault(item => StartupParameters.SameName(item.Key, "application_name"))
+            .Value
+            ?? "";
+        // With its port in the name, each connection would count as an application.
+        if (
+            session.Host.Settings.ApplicationNameAddHost
+            && name.LastIndexOf(" - ", StringComparison.Ordinal) is > 0 and var end
+        )
+            name = name[..end];
+        var isBackground = session.Settings?.QualityOfService == QualityOfService.Background;
+        session.ServerPool.UnderLock(state => state.Overload.Introduce(session.Waiter, name, isBackground));
     }
 
     private static bool IsWithinBeat(TimeSpan time) => time > TimeSpan.Zero && time <= SessionSet.BeatTime;

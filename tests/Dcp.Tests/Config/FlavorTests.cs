@@ -41,7 +41,7 @@ public sealed class FlavorTests
     [InlineData("retry_drained=1", "retry_drained needs flavor=cockroachdb")]
     [InlineData("move_sessions=1", "move_sessions needs flavor=cockroachdb")]
     [InlineData("follower_reads=1", "follower_reads needs flavor=cockroachdb")]
-    [InlineData("quality_of_service=background", "quality_of_service needs flavor=cockroachdb")]
+    [InlineData("quality_of_service=critical", "quality_of_service=critical needs flavor=cockroachdb")]
     [InlineData(
         "quality_of_service=low",
         "quality_of_service = \"low\" is not allowed; it takes background, regular, critical"

@@ -86,6 +86,7 @@ public sealed class SettingsTableTests
             .ToArray();
         string[] own =
         [
+            "abandoned_timeout",
             "accept_proxy_from",
             "auto_pool_size_max",
             "auto_pool_size_min",
@@ -100,6 +101,7 @@ public sealed class SettingsTableTests
             "log_slow_statements",
             "max_host_connections",
             "pinned_idle_timeout",
+            "queue_timeout",
             "reactors",
             "retry_serialization",
             "server_connect_rate",

@@ -30,7 +30,7 @@ internal sealed class BudgetGate(Budget budget, Func<IEnumerable<Pool>> pools) :
     /// <summary>Closes idle servers. They still count until they are gone a moment later.</summary>
     private void Trim(int surplus)
     {
-        surplus -= pools().Sum(pool => pool.BeingTrimmed);
+        surplus -= pools().Sum(pool => pool.CountBeingTrimmed());
         foreach (var pool in pools())
         {
             while (surplus > 0 && pool.Trim())

@@ -18,9 +18,9 @@ internal static class CockroachChecks
             );
         if (settings.MovesSessions && !isCockroach)
             problems.Error("move_sessions needs flavor=cockroachdb: no other database gives a session away");
-        if ((database.FollowerReads || settings.QualityOfService != QualityOfService.Usual) && !isCockroach)
+        if ((database.FollowerReads || settings.QualityOfService == QualityOfService.Critical) && !isCockroach)
             problems.Error(
-                $"{(database.FollowerReads ? "follower_reads" : "quality_of_service")} needs flavor=cockroachdb: other databases do not know it"
+                $"{(database.FollowerReads ? "follower_reads" : "quality_of_service=critical")} needs flavor=cockroachdb: other databases do not know it"
             );
         if (database.FollowsNodeList && database.Check.User is null && database.User is null)
             problems.Error("node_list=cluster logs in: it needs check_user, or user");

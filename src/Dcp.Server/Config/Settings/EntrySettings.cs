@@ -24,7 +24,7 @@ public sealed partial record PoolerSettings
     public bool RunsAgain => RetrySerialization > 0 || RetryTransactions > 0 || RunsDrained;
 }
 
-/// <summary>The priority of a database's queries on overloaded CockroachDB nodes.</summary>
+/// <summary>The priority of queries in dcp's queues, and on overloaded CockroachDB nodes.</summary>
 public enum QualityOfService
 {
     /// <summary>The database's own setting for the user.</summary>
@@ -68,7 +68,9 @@ internal static class EntrySettings
             Kinds.QualityOfService,
             s => s.QualityOfService,
             (s, v) => s with { QualityOfService = v },
-            "Whose work busy CockroachDB nodes do first. Not set: what the cluster has for the user."
+            "`background` waits behind other clients at shared limits and during an overload: see "
+                + "docs/overload.md. CockroachDB's nodes apply all three values too. Not set: they use the "
+                + "cluster's value for the user."
         ).PerDatabaseAndUser(),
         new TypedSetting<int>(
             "server_lifetime_jitter",

@@ -51,6 +51,16 @@ internal sealed class HostShare
         }
     }
 
+    /// <summary>Each place is taken, or guaranteed to a database.</summary>
+    internal bool IsFull
+    {
+        get
+        {
+            lock (s_gate)
+                return _places.Free <= 0;
+        }
+    }
+
     private Database[] Databases
     {
         get
@@ -178,6 +188,12 @@ internal sealed class HostShare
         var claimedAt = turns.ClaimedAt(needy, kind);
         if ((kind == ServerKind.Shared && !needy.HasWaiters) || (need == PlaceNeed.First && claimedAt is null))
             return;
+        if (need == PlaceNeed.Background)
+        {
+            FindIdle(needy).Unused?.EvictOldestIdle(PoolReason.EvictedFor(Budget));
+            return;
+        }
+
         var now = Now(needy);
         lock (s_gate)
             _places.Want(needy.Database, now);

@@ -280,7 +280,9 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
             needy.Database.Budget == limit ? needy.Database.InUse.Find()
             : needy.User.Budget == limit ? needy.User.InUse.Find()
             : [];
-        new IdleLenders(sharing, needy).Any?.EvictOldestIdle(PoolReason.EvictedFor(limit));
+        IdleLenders lenders = new(sharing, needy);
+        var isModest = needy.IsBackground && needy.UnderLock(static state => state.Lendable.Count > 0);
+        (isModest ? lenders.Unused : lenders.Any)?.EvictOldestIdle(PoolReason.EvictedFor(limit));
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ internal sealed class Turns(PoolTime time)
     /// </summary>
     internal long Length { get; } = time.Ticks(TimeSpan.FromSeconds(1));
 
-    /// <summary>Time for which a claim waits for a pool with several servers, before it takes a pool's only one.</summary>
+    /// <summary>Time for which a claim waits for a spare server, before it takes a pool's only one.</summary>
     internal long Grace => Length / 4;
 
     /// <summary>Time after which an idle server counts as unused.</summary>
@@ -92,8 +92,8 @@ internal sealed class Turns(PoolTime time)
     {
         if (limit.Limit == 0 || limit.Taken >= limit.Limit)
             return default;
-        // Otherwise min_pool_size would take back each place that was freed for waiting clients.
-        var (all, own) = (need == PlaceNeed.Spare && limit.IsWanted(now) ? limit.Limit : 0, 0);
+        // Otherwise min_pool_size or the background would take back each place that was freed for waiting clients.
+        var (all, own) = (need < PlaceNeed.More && limit.IsWanted(now) ? limit.Limit : 0, 0);
         if (!_hasClaims)
             return (all, own);
         lock (_gate)

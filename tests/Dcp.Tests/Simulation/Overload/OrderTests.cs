@@ -2,7 +2,7 @@ using CsCheck;
 
 namespace Dcp.Tests.Simulation.Overload;
 
-/// <summary>The order of the queue when clients give up. A pool of 4 can answer 80 statements of 50 ms a second.</summary>
+/// <summary>The order of the queue when clients give up. Four servers run 80 statements of 50 ms a second.</summary>
 public sealed class OrderTests
 {
     private const int Size = 4;

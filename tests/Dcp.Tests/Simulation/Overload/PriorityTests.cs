@@ -1,0 +1,76 @@
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>Applications that compete for servers. Four servers can answer 80 statements of 50 ms a second.</summary>
+public sealed class PriorityTests
+{
+    [Theory]
+    [InlineData(1, 1, "")]
+    [InlineData(4, 1, "application_name_add_host = 1")]
+    [InlineData(1, 100, "queue_timeout = 0.5")]
+    public async Task An_application_that_floods_a_pool_leaves_the_others_their_turns(
+        int reactors,
+        double patience,
+        string settings
+    )
+    {
+        await using var world = OrderTests.Start(reactors, settings: settings);
+        var flood = new Jobs(world, 1) { Application = "flood", Patience = [patience] }.Arrive(800, 8);
+        var calm = new Jobs(world, 2) { Application = "calm", Patience = [patience] }.Arrive(20, 8);
+        var began = calm.Now;
+        world.AdvanceSeconds(10);
+
+        Assert.Equal(0, calm.FailedSince(began + 2.5));
+        Assert.InRange(flood.UsefulSince(began + 2), 0.9 * 6 * 60, 8 * 80);
+        OrderTests.End(world, flood, calm);
+    }
+
+    [Fact]
+    public async Task A_user_in_the_background_is_refused_first_in_a_shared_pool()
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = "app = host=10.0.0.1 user=dave",
+                Users = "bob = quality_of_service=background",
+                Settings = "default_pool_size = 4\nmax_client_conn = 1000\nqueue_timeout = 0.5",
+            }
+        );
+        var reports = new Jobs(world, 1) { User = "bob" }.Arrive(200, 10);
+        var shop = new Jobs(world, 2).Arrive(55, 10);
+        var began = shop.Now;
+        world.AdvanceSeconds(12);
+
+        Assert.InRange(shop.FailedSince(began + 2), 0, shop.Started / 100);
+        Assert.InRange(reports.UsefulSince(began + 2), 8 * 15, 8 * 40);
+        OrderTests.End(world, reports, shop);
+    }
+
+    [Theory]
+    [InlineData("max_host_connections = 6\nhost_guaranteed = 0")]
+    [InlineData("max_db_connections = 6")]
+    public async Task A_pool_in_the_background_keeps_one_server_while_another_needs_the_rest(string limit)
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Users = "bob = quality_of_service=background",
+                Settings = $"default_pool_size = 10\n{limit}",
+            }
+        );
+        var reports = new Jobs(world, 1) { User = "bob", Patience = [100] }.Work(10, 25);
+        world.AdvanceSeconds(2);
+        Assert.Equal(6, world.Pool(user: "bob").Servers.Count);
+
+        var shop = new Jobs(world, 2) { Patience = [100] }.Work(10, 10);
+        world.AdvanceSeconds(2);
+        var logins = world.Database.LoginCount;
+        world.AdvanceSeconds(7);
+        Assert.Equal((5, 1), (world.Pool().Servers.Count, world.Pool(user: "bob").Servers.Count));
+        Assert.Equal(logins, world.Database.LoginCount);
+
+        world.AdvanceSeconds(12);
+        Assert.Equal(6, world.Pool(user: "bob").Servers.Count);
+        world.AdvanceSeconds(5);
+        OrderTests.End(world, reports, shop);
+    }
+}
