@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Wire;
 
@@ -143,7 +144,10 @@ internal sealed partial class ClientSession
         }
 
         Listening.End(this);
-        SpoilsServer = UsedStatements?.Loans is { IsOpen: true } || ToClient.HasChangedSchema;
+        SpoilsServer =
+            UsedStatements?.Loans is { IsOpen: true }
+            || (Mode != PoolMode.Session && Host.Settings.MaxPreparedStatements == 0)
+            || ToClient.HasChangedSchema;
         if (Lease.Server is not null)
             Lease.Return(isLeaving: true);
     }

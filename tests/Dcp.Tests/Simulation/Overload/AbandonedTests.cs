@@ -108,6 +108,20 @@ public sealed class AbandonedTests
     }
 
     [Fact]
+    public async Task A_server_is_closed_if_it_may_have_statements_under_the_names_of_its_client()
+    {
+        await using var world = World.Start($"{One}\nmax_prepared_statements = 0");
+        Abandon(world, output =>
+        {
+            Execute(output, "begin", name: "mine");
+            FrontendMessages.WriteSync(output);
+        });
+
+        Assert.Empty(world.Database.Backends);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Every_request_of_an_abandoned_pipeline_is_canceled()
     {
         await using var world = World.Start(
