@@ -15,53 +15,51 @@ internal readonly record struct SettingChange(string? Name, bool IsLocal, bool I
         var resets = reader.Is("reset"u8);
         if (!resets && !reader.Is("set"u8))
             return null;
+
         reader.Read();
         if (resets && reader.Is("all"u8))
             return new SettingChange(null, IsLocal: false, IsDefault: true);
-        var isLocal = !resets && reader.Is("local"u8);
-        if (isLocal)
-            reader.Read();
+
+        var isLocal = !resets && SkipScope(ref reader);
         if (ReadName(ref reader, out var isPhrase) is not { } name)
             return null;
+
         if (resets)
             return new SettingChange(name, IsLocal: false, IsDefault: true);
-        if (reader.IsSymbol('=') || reader.Is("to"u8))
-            reader.Read();
-        // A statement of another kind, such as SET TRANSACTION.
-        else if (!isPhrase)
+
+        // Without a sign it is a statement of another kind, such as SET TRANSACTION. FROM CURRENT stands for a value.
+        if (!reader.Skip('=') && !reader.Skip("to"u8) && !isPhrase && !reader.Is("from"u8))
             return null;
-        return new SettingChange(name, isLocal, reader.Is("default"u8) || (name == "timezone" && reader.Is("local"u8)));
+
+        var isDefault = reader.Is("default"u8) || (isPhrase && name == "timezone" && reader.Is("local"u8));
+        return new SettingChange(name, isLocal, isDefault);
+    }
+
+    /// <summary>Moves past the LOCAL or SESSION after SET, unless it begins a name. True for LOCAL.</summary>
+    internal static bool SkipScope(ref SqlReader reader)
+    {
+        if (reader.Peek == '.' || (reader.Is("session"u8) && reader.IsBefore("authorization"u8)))
+            return false;
+
+        return !reader.Skip("session"u8) && reader.Skip("local"u8);
     }
 
     /// <param name="isPhrase">The value may follow without a sign.</param>
     private static string? ReadName(ref SqlReader reader, out bool isPhrase)
     {
-        isPhrase = true;
-        if (reader.Is("session"u8) && reader.Read() && IsNext(ref reader, "authorization"u8))
-            return "session_authorization";
-        switch (reader.ReadName())
+        var name = reader.ReadName();
+        var hasSign = reader.IsSymbol('=') || reader.Is("to"u8);
+        var meant = name switch
         {
-            case "time" when IsNext(ref reader, "zone"u8):
-                return "timezone";
-            case "xml" when IsNext(ref reader, "option"u8):
-                return "xmloption";
-            case "schema":
-                return "search_path";
-            case "names":
-                return "client_encoding";
-            case "role":
-                return "role";
-            case var name:
-                isPhrase = false;
-                return name;
-        }
-    }
-
-    private static bool IsNext(ref SqlReader reader, ReadOnlySpan<byte> word)
-    {
-        var isIt = reader.Is(word);
-        if (isIt)
-            reader.Read();
-        return isIt;
+            "session" when reader.Skip("authorization"u8) => SettingNames.SessionUser,
+            "time" when reader.Skip("zone"u8) => "timezone",
+            "xml" when reader.Skip("option"u8) => "xmloption",
+            "schema" when !hasSign => SettingNames.SearchPath,
+            "names" when !hasSign => SettingNames.Encoding,
+            "role" => SettingNames.Role,
+            _ => null,
+        };
+        isPhrase = meant is not null;
+        return meant ?? name;
     }
 }

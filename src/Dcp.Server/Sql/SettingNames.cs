@@ -50,7 +50,7 @@ internal static class SettingNames
     internal static bool IsList(string name) =>
         Is(name, SearchPath)
         || Is(name, "temp_tablespaces")
-        || name.EndsWith("_preload_libraries", StringComparison.OrdinalIgnoreCase);
+        || (!IsCustom(name) && name.EndsWith("_preload_libraries", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The present name of a setting that PostgreSQL also knows by an older one.</summary>
     internal static string Present(string name) =>

@@ -65,7 +65,7 @@ internal ref struct StatementShape
     {
         SqlReader reader = new(sql);
         var end = 0;
-        var (isOpen, isFirst, sets, isValue) = (false, true, false, false);
+        var (isOpen, isFirst, alters, sets, isValue) = (false, true, false, false, false);
         while (reader.Read())
         {
             // The rest of a number, which the reader takes apart.
@@ -79,7 +79,7 @@ internal ref struct StatementShape
             var isTaken = reader.Kind switch
             {
                 SqlTokenKind.Semicolon => true,
-                SqlTokenKind.Word or SqlTokenKind.QuotedWord when isValue => Value(),
+                SqlTokenKind.Word or SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord when isValue => Value(),
                 SqlTokenKind.Word => Space() && Lower(reader.Token),
                 SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord => Space()
                     && Add("\""u8)
@@ -96,8 +96,9 @@ internal ref struct StatementShape
             if (!isTaken)
                 return false;
 
-            // The value of a SET may be written like a name.
-            sets = !isOpen && (sets || (isFirst && reader.Is("set"u8)));
+            // The value of a SET may be written like a name, also in ALTER ROLE and its like.
+            alters = isFirst ? reader.Is("alter"u8) : alters;
+            sets = !isOpen && (sets || ((isFirst || alters) && reader.Is("set"u8)));
             isValue = sets && (isValue || reader.IsSymbol('=') || reader.Is("to"u8));
             isFirst = isOpen;
         }

@@ -14,7 +14,7 @@ internal sealed class TextDetails
     /// <summary>The name in a text that is a single DEALLOCATE of one statement; null for all others.</summary>
     internal byte[]? Deallocates { get; init; }
 
-    /// <summary>The changes of the schema, other than those of temporary objects.</summary>
+    /// <summary>The changes of the schema, other than those of temporary objects without effects.</summary>
     internal SchemaChange[] Changes { get; init; } = [];
 
     /// <summary>Keys of names that the text may call, and that the database did not have when it was asked.</summary>

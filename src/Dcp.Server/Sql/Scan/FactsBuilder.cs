@@ -17,7 +17,11 @@ internal struct FactsBuilder
     /// <summary>Limit of steps and names that are kept for one text. With more, the text is unknown.</summary>
     private const int Most = 1000;
 
+    /// <summary>Limit of the bytes of code that are read for one text, since dynamic SQL multiplies them.</summary>
+    private const int MostCode = 8 << 20;
+
     private KnownNames? _names;
+    private long _code;
     private StateEffects _effects;
     private StateEffects _indirect;
     private string? _why;
@@ -29,6 +33,9 @@ internal struct FactsBuilder
 
     /// <summary>A bit for each of the first parameters that the Parse declares with a type other than text.</summary>
     private ulong _otherTypes;
+
+    /// <summary>The same for those that are boolean.</summary>
+    private ulong _booleans;
 
     private List<SessionStep>? _steps;
     private List<Mention>? _mentions;
@@ -54,6 +61,9 @@ internal struct FactsBuilder
     /// </summary>
     internal bool HasDefined { get; set; }
 
+    /// <summary>The present definition has reached its query, where unknown names may be functions again.</summary>
+    internal bool IsInQuery { get; set; }
+
     /// <summary>The name in a DEALLOCATE.</summary>
     internal byte[]? Deallocates { get; set; }
 
@@ -63,17 +73,19 @@ internal struct FactsBuilder
     /// <summary>The place of a name matters, because the text may go to a standby.</summary>
     internal readonly bool RoutesReads => _names is not { RoutesReads: false };
 
+    /// <summary>Lasts, if the database has one of the known functions whose effect ends with the connection.</summary>
+    internal readonly StateEffects Lasting =>
+        _names is { } names && BuiltIns.Lasting.Any(one => names.Defines(NameKey.Of(one.Name)))
+            ? StateEffects.Lasts
+            : StateEffects.None;
+
     /// <summary>Reads a client's text token by token.</summary>
     internal static TextFacts Read(ReadOnlySpan<byte> sql, SqlRules rules, KnownNames names)
     {
         var end = sql.IndexOf((byte)0) is >= 0 and var zero ? zero : sql.Length;
         var text = sql[..end];
-        FactsBuilder facts = new()
-        {
-            _names = names,
-            Rules = rules,
-            _otherTypes = OtherTypes(sql[end..]),
-        };
+        FactsBuilder facts = new() { _names = names, Rules = rules };
+        facts.ReadTypes(sql[end..]);
         if ((rules & SqlRules.Unsure) != 0 && (text.Contains((byte)'\\') || !Ascii.IsValid(text)))
             facts.Add(StateEffects.Unknown, "follows a change of the rules for strings");
 
@@ -95,9 +107,9 @@ internal struct FactsBuilder
     /// <summary>Reads code within a statement: SQL, or PL/pgSQL if it has <paramref name="arguments"/>.</summary>
     internal void ReadCode(ReadOnlySpan<byte> code, RoutineArguments? arguments)
     {
-        if (Depth == Deepest)
+        if (Depth == Deepest || (_code += code.Length) > MostCode)
         {
-            Add(StateEffects.Unknown, "nests code too deeply");
+            Add(StateEffects.Unknown, "has more code than dcp reads");
             return;
         }
 
@@ -175,7 +187,8 @@ internal struct FactsBuilder
     /// <summary>Notes the call of a function. One that the database did not have may be new, and do anything.</summary>
     internal void Call(ulong key, scoped in SqlReader name)
     {
-        if (_uses is not null || Defined is not null || _names!.Find(key) is not null || _names.Lacks(key))
+        var isDeclared = Defined is not null && !IsInQuery;
+        if (_uses is not null || isDeclared || _names!.Find(key) is not null || _names.Lacks(key))
         {
             Use(key);
             return;
@@ -190,9 +203,9 @@ internal struct FactsBuilder
     /// <summary>The database has a function of its own with this key, which may hide PostgreSQL's.</summary>
     internal readonly bool IsRedefined(ulong key) => _names?.Defines(key) == true;
 
-    /// <summary>The value of this parameter arrives as text, or as a truth value.</summary>
-    internal readonly bool IsText(int parameter) =>
-        parameter is > 0 and <= 64 && (_otherTypes >> (parameter - 1) & 1) == 0;
+    /// <summary>The value of this parameter arrives as text, or as a truth value if one is wanted.</summary>
+    internal readonly bool IsReadable(int parameter, bool isTruth) =>
+        parameter is > 0 and <= 64 && ((isTruth ? _otherTypes & ~_booleans : _otherTypes) >> (parameter - 1) & 1) == 0;
 
     /// <summary>Notes a step of the text's own statements. A step with a tag completes a statement.</summary>
     internal void Step(in SessionStep step)
@@ -220,13 +233,15 @@ internal struct FactsBuilder
         if (!IsOwn && (name is null || SettingNames.Rescopes(name)))
             Add(StateEffects.Rescopes, null);
 
-        if (isLocal || (name is not null && SettingNames.IsOfTransaction(name)))
+        // The seed outlasts the transaction, even with LOCAL.
+        var isSeed = name is not null && SettingNames.Is(name, "seed");
+        if ((isLocal && !isSeed) || (name is not null && SettingNames.IsOfTransaction(name)))
             return;
 
         var hasRoom = name is not null && _names?.Custom?.Add(name) != false;
         if (!hasRoom)
             Add(StateEffects.Settings | StateEffects.HiddenName, "sets a setting whose name dcp cannot follow");
-        else if (SettingNames.Is(name!, "seed"))
+        else if (isSeed)
             Add(StateEffects.Unsure, "sets the seed of random()");
         else if (IsOwn)
             Add(step.Tag == "RESET" ? StateEffects.Resets : StateEffects.Settings, _why ?? $"sets {name}");
@@ -305,19 +320,18 @@ internal struct FactsBuilder
     }
 
     /// <param name="rest">The zero after a text, and in a Parse the types of its parameters.</param>
-    private static ulong OtherTypes(ReadOnlySpan<byte> rest)
+    private void ReadTypes(ReadOnlySpan<byte> rest)
     {
         const int boolean = 16,
             text = 25,
             unknown = 705,
             varchar = 1043;
-        var (other, bit) = (0UL, 1UL);
+        var bit = 1UL;
         for (var at = 1 + sizeof(short); at + sizeof(int) <= rest.Length && bit != 0; at += sizeof(int), bit <<= 1)
         {
-            if (BinaryPrimitives.ReadInt32BigEndian(rest[at..]) is not (0 or boolean or text or unknown or varchar))
-                other |= bit;
+            var type = BinaryPrimitives.ReadInt32BigEndian(rest[at..]);
+            _otherTypes |= type is 0 or text or unknown or varchar ? 0 : bit;
+            _booleans |= type == boolean ? bit : 0;
         }
-
-        return other;
     }
 }

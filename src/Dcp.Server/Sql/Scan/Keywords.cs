@@ -11,8 +11,15 @@ internal enum Keyword : byte
     /// <summary>A word of the grammar or a type, which may stand before a parenthesis without being a call.</summary>
     Other,
 
-    /// <summary>A word after which a name is no function's, such as AS.</summary>
+    /// <summary>A word after which a name is no function's, such as WITH.</summary>
     BeforeName,
+
+    /// <summary>AS, after which even a keyword is a name.</summary>
+    As,
+    Select,
+
+    /// <summary>DISTINCT and OPERATOR, whose parentheses may stand in front of a call.</summary>
+    Prefix,
 
     /// <summary>INSERT, UPDATE, DELETE, MERGE and UPSERT.</summary>
     Write,
@@ -80,7 +87,10 @@ internal static class Keywords
     {
         Dictionary<ulong, Keyword> all = [];
         Add($"{Quoted} {Newer} {Others}", Keyword.Other);
-        Add("as copy table with recursive", Keyword.BeforeName);
+        Add("copy table with recursive ordinality", Keyword.BeforeName);
+        Add("as", Keyword.As);
+        Add("select", Keyword.Select);
+        Add("distinct operator", Keyword.Prefix);
         Add("insert update delete merge upsert", Keyword.Write);
         Add("into", Keyword.Into);
         Add("for", Keyword.For);

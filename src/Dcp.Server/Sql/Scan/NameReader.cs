@@ -14,7 +14,7 @@ internal enum NamePlace : byte
     /// <summary>PL/pgSQL: INTO names variables, and reading stops in front of EXECUTE.</summary>
     Routine = 1 << 1,
 
-    /// <summary>A condition in PL/pgSQL: reading also stops in front of THEN and LOOP.</summary>
+    /// <summary>A condition in PL/pgSQL: reading also stops in front of THEN.</summary>
     Condition = 1 << 2,
 
     /// <summary>Parentheses hold options and columns.</summary>
@@ -22,6 +22,9 @@ internal enum NamePlace : byte
 
     /// <summary>A SELECT, within which no statement can write.</summary>
     Select = 1 << 4,
+
+    /// <summary>The head of a loop in PL/pgSQL: reading also stops in front of LOOP.</summary>
+    Loop = 1 << 5,
 }
 
 /// <summary>
@@ -46,6 +49,9 @@ internal struct NameReader
 
     /// <summary>The present token is part of a name that begins with pg_temp.</summary>
     private bool _isTemporary;
+
+    /// <summary>The statement has DISTINCT or OPERATOR, so a call may follow a closing parenthesis.</summary>
+    private bool _hasPrefix;
 
     private bool _isAfterDot;
     private bool _isAfterColon;
@@ -78,10 +84,10 @@ internal struct NameReader
         var key = NameKey.Of(reader.Token);
         var word = Keywords.Of(key);
         var next = reader.Peek;
-        if (next == '(' || reader.IsByDot)
+        if ((next == '(' && _before != Keyword.Into) || reader.IsByDot)
             SeeCall(reader, key, word, ref facts);
 
-        var isLabel = word == Keyword.Write && _before == Keyword.BeforeName;
+        var isLabel = _before is Keyword.As or Keyword.Into;
         if (reader.Kind == SqlTokenKind.QuotedWord || _isAfterDot || (next == '.' && word != Keyword.Into) || isLabel)
             word = Keyword.None;
 
@@ -99,18 +105,17 @@ internal struct NameReader
     private void SeeOther(scoped in SqlReader reader, ref FactsBuilder facts)
     {
         if (reader.Kind == SqlTokenKind.EscapedWord)
-            facts.Add(StateEffects.Unknown, "has a name with Unicode escapes");
+            facts.Add(StateEffects.Unknown | facts.Lasting, "has a name with Unicode escapes");
 
         _isAfterDot = reader.IsSymbol('.');
         if (_isAfterDot)
             return;
 
-        _depth +=
-            reader.IsSymbol('(') ? 1
-            : reader.IsSymbol(')') ? -1
-            : 0;
-        // A type follows two colons.
-        _before = reader.IsSymbol(':') && _isAfterColon ? Keyword.BeforeName : Keyword.None;
+        _depth += reader.Nesting;
+
+        // A type follows two colons, and an alias follows a closing parenthesis.
+        var isBeforeName = reader.IsSymbol(':') ? _isAfterColon : reader.IsSymbol(')') && !_hasPrefix;
+        _before = isBeforeName ? Keyword.BeforeName : Keyword.None;
         _isAfterColon = reader.IsSymbol(':') && reader.Rest is [(byte)':', ..];
         _isTemporary = false;
     }
@@ -120,8 +125,14 @@ internal struct NameReader
         var isRoutine = (_place & NamePlace.Routine) != 0;
         switch (word)
         {
-            case Keyword.Write when (_place & NamePlace.Select) != 0 || _before == Keyword.For:
-                // FOR UPDATE only locks.
+            case Keyword.Prefix:
+                _hasPrefix = true;
+                break;
+            case Keyword.Select when _depth <= 0 && (_place & NamePlace.Writes) == 0:
+                _place |= NamePlace.Select;
+                break;
+            case Keyword.Write when (_place & NamePlace.Select) != 0 || (_before == Keyword.For && !isRoutine):
+                // FOR UPDATE only locks, unless it opens a cursor in PL/pgSQL.
                 facts.Traits |= TextTraits.Primary;
                 break;
             case Keyword.Write:
@@ -129,8 +140,7 @@ internal struct NameReader
                 _place |= NamePlace.Writes;
                 break;
             case Keyword.For:
-                var behind = reader;
-                if (behind.Read() && (behind.Is("share"u8) || behind.Is("key"u8)))
+                if (reader.IsBefore("share"u8) || reader.IsBefore("key"u8))
                     facts.Traits |= TextTraits.Primary;
                 break;
             case Keyword.Into when (_before != Keyword.Write || (_place & NamePlace.Select) != 0) && !isRoutine:
@@ -140,7 +150,7 @@ internal struct NameReader
                     facts.Add(StateEffects.Temporary, SchemaReader.MayBeTemporary, isIndirect: true);
                 break;
             case Keyword.Execute when isRoutine:
-            case Keyword.Then when (_place & NamePlace.Condition) != 0 && _depth <= 0:
+            case Keyword.Then when _depth <= 0 && RoutineReader.EndsHead(reader, _place):
                 return false;
         }
 
@@ -163,16 +173,31 @@ internal struct NameReader
         // Elsewhere a name is a table's, a type's or a column's. A temporary function was read when it was made.
         var mayBeNew =
             word == Keyword.None
-            && _before is not (Keyword.BeforeName or Keyword.Into)
+            && _before is not (Keyword.BeforeName or Keyword.As)
             && (_place & NamePlace.NoCalls) == 0
             && !_isTemporary
-            && !reader.IsByDot;
+            && !reader.IsByDot
+            && !IsCommonTable(reader);
         if (!mayBeNew)
             facts.Use(key);
         else if (facts.Depth == 0 || !Skeleton.IsHole(reader))
             facts.Call(key, reader);
         else if (facts.Defined is null)
             facts.Add(StateEffects.Unknown, "calls a function whose name is computed");
+    }
+
+    /// <summary>The name is followed by columns, AS and a statement, as in a WITH clause.</summary>
+    private static bool IsCommonTable(SqlReader reader)
+    {
+        reader.Read();
+        while (reader.Read() && reader.IsName && reader.Read() && reader.IsSymbol(',')) { }
+        if (!reader.Skip(')') || !reader.Skip("as"u8))
+            return false;
+
+        reader.Skip("not"u8);
+        reader.Skip("materialized"u8);
+        return reader.Skip('(')
+            && (StatementReader.IsQuery(reader) || Keywords.Of(NameKey.Of(reader.Token)) == Keyword.Write);
     }
 
     private void SeeTable(scoped in SqlReader reader, ulong key, ref FactsBuilder facts)

@@ -111,20 +111,24 @@ internal static class QuickScan
         if (!SqlReader.Begins(sql, " into "u8))
             return sql;
 
-        var (at, quotes) = (" into ".Length, 0);
-        for (; at < sql.Length && (SqlReader.IsWordPart(sql[at]) || sql[at] is (byte)'.' or (byte)'"'); at++)
+        var at = " into".Length;
+        do
         {
+            var isQuoted = ++at < sql.Length && sql[at] == '"';
+            var start = at += isQuoted ? 1 : 0;
+            while (at < sql.Length && SqlReader.IsWordPart(sql[at]))
+                at++;
+
             // pg_temp and pg_settings have effects of their own.
-            if (sql[at] == '_' && SqlReader.Begins(sql[(at - 2)..], "pg"u8))
+            if (at == start || !SqlReader.IsWordStart(sql[start]) || SqlReader.Begins(sql[start..], "pg_"u8))
                 return sql;
 
-            quotes += sql[at] == '"' ? 1 : 0;
-        }
+            if (isQuoted && (at == sql.Length || sql[at++] != '"'))
+                return sql;
+        } while (at < sql.Length && sql[at] == '.');
 
         var rest = sql[at..].TrimStart((byte)' ');
-        return quotes % 2 != 0 || rest is [(byte)'&', ..] ? sql
-            : rest is [(byte)'(', ..] ? rest
-            : sql[at..];
+        return rest is [(byte)'(', ..] ? rest : sql[at..];
     }
 
     /// <summary>The parenthesis after this text follows no name, or one that is known to do nothing of note.</summary>

@@ -7,7 +7,7 @@ namespace Dcp.Server.Sql;
 
 /// <summary>
 /// Words that can make a SELECT more than a read that any host can answer: INSERT, UPDATE, DELETE, MERGE and FOR, and
-/// the beginnings of names that describe a host. Most statements have none, so <see cref="ReadScan"/> need not read
+/// the beginnings of names that describe a host. Most statements have none, so <see cref="QuickScan"/> need not read
 /// them word by word. It looks at sixteen bytes at a time, as <see cref="StateMarks"/> does.
 /// </summary>
 internal static class ReadMarks
@@ -59,7 +59,7 @@ internal static class ReadMarks
         var found =
             (Is(first, 'i') & (Is(third, 's') | Is(third, 'e')))
             | ((Is(first, 'f') | Is(first, 'm')) & Is(third, 'r'))
-            | (Is(first, 'u') & Is(third, 'd'))
+            | (Is(first, 'u') & (Is(third, 'd') | Is(third, 's')))
             | (Is(first, 'd') & Is(third, 'l'))
             | (Is(first, 'l') & Is(third, 's'))
             | (Is(first, 't') & Is(third, 'i'))
@@ -80,7 +80,7 @@ internal static class ReadMarks
         return (rest[0] | CaseBit) switch
         {
             'i' => Is(rest, "insert"u8) || SqlReader.Begins(rest, "inet_server"u8),
-            'u' => Is(rest, "update"u8),
+            'u' => Is(rest, "update"u8) || Is(rest, "upsert"u8),
             'd' => Is(rest, "delete"u8),
             'm' => Is(rest, "merge"u8),
             'f' => Is(rest, "for"u8),

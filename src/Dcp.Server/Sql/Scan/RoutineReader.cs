@@ -14,7 +14,7 @@ internal static class RoutineReader
         reader.Read();
         while (SkipStructure(ref reader, ref declares))
         {
-            var place = IsCondition(reader) && !declares ? NamePlace.Routine | NamePlace.Condition : NamePlace.Routine;
+            var place = declares ? NamePlace.Routine : PlaceOf(reader);
             if (declares || place != NamePlace.Routine || IsAssignment(reader) || reader.Is("execute"u8))
                 NameReader.Read(ref reader, ref facts, place);
             else if (!reader.Is("close"u8))
@@ -31,7 +31,7 @@ internal static class RoutineReader
                 NameReader.Read(ref reader, ref facts, place);
             }
 
-            SkipRest(ref reader, place != NamePlace.Routine);
+            SkipRest(ref reader, place);
         }
     }
 
@@ -56,35 +56,29 @@ internal static class RoutineReader
         }
     }
 
-    /// <summary>The statement is followed by others before its semicolon, after THEN or LOOP.</summary>
-    internal static bool IsCondition(scoped in SqlReader reader) =>
-        StatementReader.WordOf(reader, stackalloc char[8])
-            is "if"
-                or "elsif"
-                or "elseif"
-                or "case"
-                or "when"
-                or "while"
-                or "for"
-                or "foreach"
-        && !IsAssignment(reader);
+    /// <summary>Tells whether a statement has a head, after which others follow before its semicolon.</summary>
+    internal static NamePlace PlaceOf(scoped in SqlReader reader) =>
+        StatementReader.WordOf(reader, stackalloc char[8]) switch
+        {
+            "if" or "case" or "when" => NamePlace.Routine | NamePlace.Condition,
+            "elsif" or "elseif" when reader.Peek is not ((byte)':' or (byte)'=') => NamePlace.Routine
+                | NamePlace.Condition,
+            "while" or "for" or "foreach" => NamePlace.Routine | NamePlace.Loop,
+            _ => NamePlace.Routine,
+        };
+
+    /// <summary>The present token is the THEN of a condition, or the LOOP of a loop.</summary>
+    internal static bool EndsHead(scoped in SqlReader reader, NamePlace place) =>
+        (place & NamePlace.Condition) != 0 ? reader.Is("then"u8) : (place & NamePlace.Loop) != 0 && reader.Is("loop"u8);
 
     internal static bool IsAssignment(scoped in SqlReader reader) =>
         reader.IsName && reader.Peek is (byte)':' or (byte)'=' or (byte)'[' or (byte)'.';
 
-    /// <summary>Moves to the end of a statement, or to the THEN or LOOP of a condition.</summary>
-    internal static void SkipRest(ref SqlReader reader, bool isCondition)
+    /// <summary>Moves to the end of a statement, or to the end of its head.</summary>
+    internal static void SkipRest(ref SqlReader reader, NamePlace place)
     {
-        for (var depth = 0; !reader.IsEnd; reader.Read())
-        {
-            if (isCondition && depth <= 0 && (reader.Is("then"u8) || reader.Is("loop"u8)))
-                return;
-
-            depth +=
-                reader.IsSymbol('(') ? 1
-                : reader.IsSymbol(')') ? -1
-                : 0;
-        }
+        for (var depth = 0; !reader.IsEnd && (depth > 0 || !EndsHead(reader, place)); reader.Read())
+            depth += reader.Nesting;
     }
 
     private static bool IsStructure(scoped in SqlReader reader) =>

@@ -47,7 +47,7 @@ internal static class SchemaReader
         facts.Defined = facts.HasDefined ? StateEffects.Unknown : StateEffects.None;
         var targets = ReadTargets(ref reader, ref facts, kind, out var isInTemp);
         var defined = facts.Defined!.Value | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
-        facts.Defined = outer;
+        (facts.Defined, facts.IsInQuery) = (outer, false);
 
         // These count now, because CREATE TABLE AS runs its query.
         const StateEffects atOnce = StateEffects.Executes | StateEffects.Recalls | StateEffects.Lists;
@@ -64,7 +64,9 @@ internal static class SchemaReader
 
         facts.HasDefined |= (effects & StateEffects.Unknown) != 0;
         facts.Add(effects & ~(StateEffects.Keeps | StateEffects.HiddenName), "defines code with effects", true);
-        if (isTemporary || isInTemp)
+
+        // Later texts must learn of the effects of a temporary object too.
+        if ((isTemporary || isInTemp) && effects == StateEffects.None)
             return;
 
         var isForAll = kind is ObjectKind.Nameless or ObjectKind.Extension || targets.Contains(NameKey.AnyTable);
@@ -118,22 +120,23 @@ internal static class SchemaReader
         for (; reader.Kind != SqlTokenKind.End; reader.Read())
         {
             // Rules and functions in SQL have statements within them.
-            var next = reader;
-            if (reader.IsEnd && depth <= 0 && (!isAtomic || (next.Read() && next.Is("end"u8))))
+            if (reader.IsEnd && depth <= 0 && !isAtomic)
                 break;
 
-            depth +=
-                reader.IsSymbol('(') ? 1
-                : reader.IsSymbol(')') ? -1
-                : 0;
-            isAtomic |= kind == ObjectKind.Function && reader.Is("atomic"u8);
+            depth += reader.Nesting;
+            if (isAtomic)
+                isAtomic = !((reader.IsEnd || reader.Is("atomic"u8)) && reader.IsBefore("end"u8));
+            else if (kind == ObjectKind.Function && depth == 0)
+                isAtomic = reader.Is("begin"u8) && reader.IsBefore("atomic"u8);
+
             if (isQuery && reader.Is("execute"u8))
             {
                 StatementReader.Execute(ref reader, ref facts);
                 break;
             }
 
-            isQuery = reader.Is("as"u8);
+            facts.IsInQuery |= isQuery && kind == ObjectKind.Table && StatementReader.IsQuery(reader);
+            isQuery = depth == 0 && reader.Is("as"u8);
             isInTemp |= isTarget && targets.Count == 0 && reader.Names("pg_temp"u8);
             if (reader.Kind == SqlTokenKind.EscapedWord)
                 targets.Add(NameKey.AnyTable);

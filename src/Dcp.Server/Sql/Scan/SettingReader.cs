@@ -22,28 +22,37 @@ internal static class SettingReader
             return;
         }
 
-        var isLocal = rest.Skip("local"u8);
+        var isLocal = SettingChange.SkipScope(ref rest);
         if ((rest.Is("transaction"u8) || rest.Is("constraints"u8)) && rest.Peek != '.')
             return;
 
-        if (!isLocal && rest.Skip("session"u8) && rest.Skip("characteristics"u8) && rest.Skip("as"u8))
+        if (!isLocal && rest.Is("characteristics"u8) && rest.IsBefore("as"u8))
         {
+            rest.Read();
+            rest.Read();
             ReadCharacteristics(ref rest, ref facts);
             return;
         }
 
         var tag = reader.Is("reset"u8) ? "RESET" : "SET";
         var change = SettingChange.Read(ref reader);
-        if (
-            change is null
-            || (facts.Depth > 0 && change.Value.Name?.Contains('\uFFFD', StringComparison.Ordinal) == true)
-        )
+        if (change is null)
             ReadUnnamed(rest, isLocal, ref facts);
-        else if (change.Value.Name is { } name)
+        else if (change.Value.Name is not { } name)
+            ResetAll(ref reader, ref facts);
+        else if (IsExact(name, facts.Rules))
             ReadValue(ref reader, SettingNames.Present(name), change.Value, tag, ref facts);
         else
-            ResetAll(ref reader, ref facts);
+            facts.Setting(new(StepKind.Set, IsLocal: Argument.Of(isLocal)));
     }
+
+    /// <summary>The database reads the same name: it is not cut, computed, or in another encoding.</summary>
+    private static bool IsExact(string name, SqlRules rules) =>
+        Encoding.UTF8.GetByteCount(name) <= LongestName
+        && (
+            Ascii.IsValid(name)
+            || ((rules & ~SqlRules.Backslashes) == 0 && !name.Contains('\uFFFD', StringComparison.Ordinal))
+        );
 
     /// <summary>
     /// Reads a SELECT that only calls set_config or pg_advisory_unlock_all, so that each call runs once and in order.
@@ -117,7 +126,10 @@ internal static class SettingReader
     {
         var name = ReadArgument(ref reader, facts);
         var value = ReadArgument(ref reader, facts);
-        var isLocal = ReadArgument(ref reader, facts);
+        var isLocal = ReadArgument(ref reader, facts, isTruth: true);
+        if (name?.Text is { } given)
+            name = new Argument(SettingNames.Present(given));
+
         return new(StepKind.Set, name ?? default, value ?? default, isLocal ?? default)
         {
             IsUncertain = name is null || value is null || isLocal is null || !reader.IsSymbol(')'),
@@ -125,7 +137,7 @@ internal static class SettingReader
     }
 
     /// <summary>Reads one argument, and ends on the comma or parenthesis after it. Null if it is computed.</summary>
-    private static Argument? ReadArgument(ref SqlReader reader, in FactsBuilder facts)
+    private static Argument? ReadArgument(ref SqlReader reader, in FactsBuilder facts, bool isTruth = false)
     {
         // Nested calls would be read again at every level.
         const int longest = 200;
@@ -133,18 +145,14 @@ internal static class SettingReader
             return null;
 
         reader.Read();
-        var value = ArgumentOf(reader, facts);
+        var value = ArgumentOf(reader, facts, isTruth);
         for (int depth = 0, count = 0; !reader.IsEnd && count < longest; reader.Read(), count++)
         {
-            var closes = reader.IsSymbol(')') || reader.IsSymbol(']');
-            if (depth == 0 && (closes || reader.IsSymbol(',')))
+            if (depth == 0 && (reader.Nesting < 0 || reader.IsSymbol(',')))
                 return value;
 
-            depth +=
-                closes ? -1
-                : reader.IsSymbol('(') || reader.IsSymbol('[') ? 1
-                : 0;
-            if (count > 0 && !IsHarmlessCast(reader))
+            depth += reader.Nesting;
+            if (count > 0 && !IsHarmlessCast(reader, isTruth))
                 value = null;
         }
 
@@ -152,17 +160,19 @@ internal static class SettingReader
         return null;
     }
 
-    private static bool IsHarmlessCast(scoped in SqlReader reader) =>
+    private static bool IsHarmlessCast(scoped in SqlReader reader, bool isTruth) =>
         reader.IsSymbol(':')
         || reader.Is("text"u8)
         || reader.Is("varchar"u8)
-        || reader.Is("bool"u8)
-        || reader.Is("boolean"u8);
+        || (isTruth && (reader.Is("bool"u8) || reader.Is("boolean"u8)));
 
-    private static Argument? ArgumentOf(scoped in SqlReader reader, in FactsBuilder facts)
+    private static Argument? ArgumentOf(scoped in SqlReader reader, in FactsBuilder facts, bool isTruth)
     {
         if (reader.Kind == SqlTokenKind.Parameter)
-            return new Argument(null, facts.IsOwn && facts.IsText(reader.Parameter) ? reader.Parameter : 0);
+            return new Argument(
+                null,
+                facts.IsOwn && facts.IsReadable(reader.Parameter, isTruth) ? reader.Parameter : 0
+            );
 
         if (reader.IsText)
             return new Argument(reader.TryGetText(out var text) ? Argument.Decode(text, facts.Rules) : null);
@@ -189,6 +199,9 @@ internal static class SettingReader
     /// <summary>Notes a SET whose name cannot be read.</summary>
     private static void ReadUnnamed(SqlReader reader, bool isLocal, ref FactsBuilder facts)
     {
+        if (reader.IsEnd)
+            return;
+
         var isHidden = false;
         for (; !reader.IsEnd; reader.Read())
             isHidden |= reader.Kind == SqlTokenKind.EscapedWord || (facts.Depth > 0 && Skeleton.IsHole(reader));
@@ -214,7 +227,7 @@ internal static class SettingReader
             reader.Read();
 
         var kind = change.IsDefault ? StepKind.Reset : StepKind.Set;
-        var isWhole = reader.IsEnd && !change.IsLocal;
+        var isWhole = reader.IsEnd && !change.IsLocal && (change.IsDefault || value is not null);
         facts.Setting(new(kind, new(name), new(value), Argument.Of(change.IsLocal), isWhole ? tag : null));
     }
 
@@ -228,7 +241,7 @@ internal static class SettingReader
             var item =
                 reader.Kind == SqlTokenKind.Number ? NumberOf(reader, sign)
                 : sign.Length > 0 ? null
-                : reader.IsName && reader.Token.Length <= LongestName && Ascii.IsValid(reader.Token) ? reader.Name
+                : reader.IsName ? WordOf(reader)
                 : reader.TryGetText(out var text) ? Argument.Decode(text, rules)
                 : null;
             if (item is not null && reader.Kind != SqlTokenKind.Number && SettingNames.IsList(name))
@@ -239,9 +252,20 @@ internal static class SettingReader
 
             value.Append(value.Length > 0 ? ", " : "").Append(item);
             reader.Read();
-        } while (reader.Skip(','));
+        } while ((SettingNames.IsList(name) || SettingNames.Is(name, "DateStyle")) && reader.Skip(','));
 
         return reader.IsEnd ? value.ToString() : null;
+    }
+
+    /// <summary>A name as a value; null if PostgreSQL may cut it, or refuse it as a keyword.</summary>
+    private static string? WordOf(scoped in SqlReader reader)
+    {
+        if (reader.Token.Length > LongestName || !Ascii.IsValid(reader.Token))
+            return null;
+
+        var name = reader.Name;
+        var isValue = reader.Kind == SqlTokenKind.QuotedWord || name is "true" or "false" or "on" or "none";
+        return isValue || Keywords.Identifier(name) == name ? name : null;
     }
 
     private static string? NumberOf(scoped in SqlReader reader, string sign) =>

@@ -16,21 +16,19 @@ internal readonly ref struct Skeleton
 
     private const int Deepest = 8;
 
-    /// <summary>Limit of expressions that are read for one text, since variables may use others many times.</summary>
-    private const int MostParts = 2000;
-
     private readonly ReadOnlySpan<byte> _body;
     private readonly Variables _variables;
     private readonly SqlRules _rules;
     private readonly List<byte> _sql = [];
-    private readonly ref int _parts;
 
-    private Skeleton(ReadOnlySpan<byte> body, Variables variables, SqlRules rules, ref int parts)
+    /// <summary>The positions at which the text may continue in more than one way.</summary>
+    private readonly HashSet<int> _seams = [];
+
+    private Skeleton(ReadOnlySpan<byte> body, Variables variables, SqlRules rules)
     {
         _body = body;
         _variables = variables;
         _rules = rules;
-        _parts = ref parts;
     }
 
     /// <summary>Stands for any value: a parameter that no client can give.</summary>
@@ -42,19 +40,58 @@ internal readonly ref struct Skeleton
     /// <summary>The SQL that the expression at this position gives; null if it is unknown.</summary>
     internal static byte[]? Of(ReadOnlySpan<byte> body, int start, Variables variables, SqlRules rules)
     {
-        var parts = 0;
-        Skeleton skeleton = new(body, variables, rules, ref parts);
+        Skeleton skeleton = new(body, variables, rules);
         var reader = skeleton.ReaderAt(start);
         var isKnown =
             skeleton.Expression(ref reader, 0)
             && (reader.IsEnd || reader.Is("into"u8) || reader.Is("using"u8) || reader.Is("loop"u8));
-        return isKnown ? [.. skeleton._sql] : null;
+        return isKnown && skeleton.HoldsAtSeams() ? [.. skeleton._sql] : null;
     }
+
+    /// <summary>
+    /// The text has all optional parts, and they must not hide anything: no part may be the LOCAL of a SET, begin a
+    /// comment, or turn a name into a call.
+    /// </summary>
+    private bool HoldsAtSeams()
+    {
+        if (_seams.Count == 0)
+            return true;
+
+        ReadOnlySpan<byte> sql = CollectionsMarshal.AsSpan(_sql);
+        SqlReader reader = new(sql, _rules);
+        var (isFirst, end) = (true, 0);
+        for (; reader.Read(); (isFirst, end) = (reader.IsEnd, reader.Next))
+        {
+            if (reader.Names("set_config"u8) || (isFirst && !reader.IsEnd && !IsOfTables(reader)))
+                return false;
+
+            if (reader.IsSymbol('(') && Enumerable.Range(end, reader.Next - end).Any(_seams.Contains))
+                return false;
+        }
+
+        return sql.IndexOf("--"u8) < 0 && sql.IndexOf("/*"u8) < 0;
+    }
+
+    private static bool IsOfTables(scoped in SqlReader reader) =>
+        StatementReader.IsQuery(reader)
+        || StatementReader.WordOf(reader, stackalloc char[8])
+            is "insert"
+                or "update"
+                or "delete"
+                or "merge"
+                or "truncate"
+                or "create"
+                or "alter"
+                or "drop"
+                or "grant"
+                or "revoke"
+                or "analyze";
 
     private SqlReader ReaderAt(int start)
     {
         SqlReader reader = new(_body, _rules);
         reader.MoveTo(start);
+        _variables.Budget -= reader.Next - start;
         return reader;
     }
 
@@ -63,7 +100,10 @@ internal readonly ref struct Skeleton
     {
         do
         {
-            if (depth > Deepest || ++_parts > MostParts || !Part(ref reader, depth))
+            var start = reader.Start;
+            var isKnown = depth <= Deepest && _variables.Budget > 0 && Part(ref reader, depth);
+            _variables.Budget -= reader.Next - start;
+            if (!isKnown)
                 return false;
         } while (reader.Skip('|') && reader.Skip('|'));
 
@@ -107,7 +147,8 @@ internal readonly ref struct Skeleton
 
         var name = reader.ReadName() ?? "";
         if (!reader.IsSymbol('('))
-            return _variables[name] is { } variable && Variable(name, variable, depth);
+            return _variables[name] is { } variable
+                && Variable(name, variable, depth, depth > 0 || reader.IsSymbol('|') || reader.IsSymbol(':'));
 
         var arguments = Arguments(ref reader);
         return name.Replace("pg_catalog.", "", StringComparison.Ordinal) switch
@@ -127,10 +168,7 @@ internal readonly ref struct Skeleton
         var depth = 0;
         do
         {
-            depth +=
-                reader.IsSymbol('(') || reader.IsSymbol('[') ? 1
-                : reader.IsSymbol(')') || reader.IsSymbol(']') ? -1
-                : 0;
+            depth += reader.Nesting;
             if (depth == 1 && (starts.Count == 0 || reader.IsSymbol(',')))
                 starts.Add(reader.Next);
         } while (reader.Read() && depth > 0);
@@ -192,7 +230,7 @@ internal readonly ref struct Skeleton
     /// Adds all values of a variable. One that is appended to the variable follows the one before it. The others are
     /// alternatives: whole statements if the variable begins one, and otherwise only names are understood.
     /// </summary>
-    private bool Variable(string name, Variables.Variable variable, int depth)
+    private bool Variable(string name, Variables.Variable variable, int depth, bool isFollowed)
     {
         if (variable.IsSafe || variable.IsOpen || variable.Values.Count == 0)
             return variable.IsSafe && Add([Hole]);
@@ -204,9 +242,14 @@ internal readonly ref struct Skeleton
             var reader = ReaderAt(start);
             var rest = reader;
             if (rest.IsName && rest.ReadName() == name && rest.Skip('|') && rest.Skip('|'))
+            {
                 reader = rest;
+                _seams.Add(_sql.Count);
+            }
             else if (alternatives++ > 0)
+            {
                 Add(";"u8);
+            }
 
             if (!Whole(reader, depth))
                 return false;
@@ -220,6 +263,10 @@ internal readonly ref struct Skeleton
             CollectionsMarshal.SetCount(_sql, before);
             return Add([Hole]);
         }
+
+        // The text after the variable follows each of its values.
+        if (isFollowed)
+            _seams.Add(_sql.Count);
 
         return before == 0;
     }

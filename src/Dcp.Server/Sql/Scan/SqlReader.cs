@@ -53,6 +53,13 @@ internal ref struct SqlReader(ReadOnlySpan<byte> sql, SqlRules rules = SqlRules.
     /// <summary>The statement is over.</summary>
     internal readonly bool IsEnd => Kind is SqlTokenKind.Semicolon or SqlTokenKind.End;
 
+    /// <summary>1 for an opening parenthesis or bracket, -1 for a closing one, otherwise 0.</summary>
+    internal readonly int Nesting =>
+        Kind != SqlTokenKind.Symbol ? 0
+        : Token[0] is (byte)'(' or (byte)'[' ? 1
+        : Token[0] is (byte)')' or (byte)']' ? -1
+        : 0;
+
     /// <summary>The first byte of the next token; 0 at the end.</summary>
     internal readonly byte Peek => SkipBlank(_at) is var at && at < _sql.Length ? _sql[at] : default;
 
@@ -113,10 +120,17 @@ internal ref struct SqlReader(ReadOnlySpan<byte> sql, SqlRules rules = SqlRules.
         Is(name) || (Kind == SqlTokenKind.QuotedWord && Token.SequenceEqual(name));
 
     /// <summary>Moves on if the present token is this keyword.</summary>
-    internal bool Skip(ReadOnlySpan<byte> word) => Is(word) && (Read() || true);
+    internal bool Skip(scoped ReadOnlySpan<byte> word) => Is(word) && (Read() || true);
 
     /// <summary>Moves on if the present token is this symbol.</summary>
     internal bool Skip(char symbol) => IsSymbol(symbol) && (Read() || true);
+
+    /// <summary>The next token is this keyword.</summary>
+    internal readonly bool IsBefore(ReadOnlySpan<byte> word)
+    {
+        var next = this;
+        return next.Read() && next.Is(word);
+    }
 
     /// <summary>Moves to the end of the statement.</summary>
     internal void SkipStatement()

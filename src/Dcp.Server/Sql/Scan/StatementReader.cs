@@ -54,7 +54,7 @@ internal static class StatementReader
                 NameReader.Read(ref reader, ref facts, place);
                 return Data | TextTraits.Query;
             case "insert" or "update" or "delete" or "merge" or "upsert":
-                NameReader.Read(ref reader, ref facts, place);
+                NameReader.Read(ref reader, ref facts, place | NamePlace.Writes);
                 return Data;
             case "copy":
                 return Copy(ref reader, ref facts);
@@ -151,10 +151,11 @@ internal static class StatementReader
 
     private static TextTraits Copy(ref SqlReader reader, ref FactsBuilder facts)
     {
-        var isOut = false;
-        for (var rest = reader; !rest.IsEnd; rest.Read())
-            isOut |= rest.Is("stdout"u8);
+        var rest = reader;
+        for (var depth = 0; !rest.IsEnd && (depth > 0 || !(rest.Is("from"u8) || rest.Is("to"u8))); rest.Read())
+            depth += rest.Nesting;
 
+        var isOut = rest.Is("to"u8) && rest.IsBefore("stdout"u8);
         NameReader.Read(ref reader, ref facts, isOut ? NamePlace.Sql : NamePlace.Writes);
         return isOut ? TextTraits.Ordinary | TextTraits.Query : TextTraits.Ordinary;
     }
@@ -162,10 +163,16 @@ internal static class StatementReader
     private static void Transaction(ref SqlReader reader, ref FactsBuilder facts)
     {
         var kind = reader.Is("begin"u8) || reader.Is("start"u8) ? StepKind.Begin : StepKind.End;
+        var chains = false;
         for (; !reader.IsEnd; reader.Read())
+        {
             kind = reader.Is("to"u8) ? StepKind.Rewind : kind;
+            chains |= reader.Is("and"u8) && reader.IsBefore("chain"u8);
+        }
 
         facts.Step(new(kind));
+        if (chains)
+            facts.Step(new(StepKind.Begin));
     }
 
     private static void Do(ref SqlReader reader, ref FactsBuilder facts)
@@ -217,7 +224,7 @@ internal static class StatementReader
             NameReader.Read(ref reader, ref facts, reader.Is("refresh"u8) ? NamePlace.Writes : NamePlace.Sql);
     }
 
-    private static bool IsQuery(scoped in SqlReader reader) =>
+    internal static bool IsQuery(scoped in SqlReader reader) =>
         reader.IsSymbol('(')
         || reader.Is("select"u8)
         || reader.Is("with"u8)

@@ -13,11 +13,14 @@ internal sealed class Variables
 {
     private readonly Dictionary<string, Variable> _all = [];
 
+    /// <summary>The bytes that all skeletons of the routine may still read, since each may read any variable.</summary>
+    internal long Budget { get; set; }
+
     internal Variable? this[string name] => _all.GetValueOrDefault(name);
 
     internal static Variables Of(ReadOnlySpan<byte> body, RoutineArguments arguments, SqlRules rules)
     {
-        Variables variables = new();
+        Variables variables = new() { Budget = 32L * body.Length };
         foreach (var name in (string[])["tg_table_name", "tg_table_schema", "tg_relname", "tg_relid", "tg_op"])
             variables.Declare(name, isSafe: true);
 
@@ -29,9 +32,8 @@ internal sealed class Variables
         reader.Read();
         while (RoutineReader.SkipStructure(ref reader, ref declares))
         {
-            var isCondition = !declares && RoutineReader.IsCondition(reader);
             var start = reader;
-            RoutineReader.SkipRest(ref reader, isCondition);
+            RoutineReader.SkipRest(ref reader, declares ? NamePlace.Routine : RoutineReader.PlaceOf(reader));
             if (declares)
                 variables.ReadDeclaration(start);
             else
