@@ -1,12 +1,11 @@
 using System.Text;
 using CsCheck;
-using Dcp.Server.Session;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Session;
 
 /// <summary>
-/// A query that is plain is not searched any further: nothing that the other searches look for may be plain.
+/// A plain query takes the short way, which does not look at its other facts.
 /// </summary>
 public sealed class PlainQueryTests
 {
@@ -57,12 +56,13 @@ public sealed class PlainQueryTests
                 {
                     var text = string.Concat(words.Select(word => s_words[word]));
                     var sql = Encoding.UTF8.GetBytes(text);
-                    if (!StateScan.IsPlain(sql))
+                    if (!TextFacts.Of(sql, default, KnownNames.Bare).IsPlain)
                         return;
-                    Assert.False(ResetText.MayReset(sql), text);
-                    // That search counts the text after a semicolon as another statement, even if it is empty.
-                    Assert.False(SqlText.MayTakeAllStatements(sql.AsSpan().TrimEnd("; \t\r\n\0"u8)), text);
-                    Assert.False(SqlText.Deallocates(sql), text);
+
+                    var facts = FactsBuilder.Read(sql, default, KnownNames.Bare);
+                    Assert.False(facts.MayReset, text);
+                    Assert.False(facts.Has(TextTraits.TakesAll), text);
+                    Assert.Null(facts.Details?.Deallocates);
                 },
                 iter: 100_000
             );

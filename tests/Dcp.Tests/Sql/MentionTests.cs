@@ -1,5 +1,4 @@
 using System.Text;
-using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
 
@@ -32,9 +31,9 @@ public sealed class MentionTests
             expected,
             string.Join(
                 ' ',
-                Mention
-                    .AllIn(Encoding.UTF8.GetBytes(sql))
-                    .Select(mention => (mention.Prepares ? "+" : "") + Encoding.UTF8.GetString(mention.Name))
+                Catalogue
+                    .FactsOf(sql)
+                    .Mentions.Select(mention => (mention.Prepares ? "+" : "") + Encoding.UTF8.GetString(mention.Name))
             )
         );
 }

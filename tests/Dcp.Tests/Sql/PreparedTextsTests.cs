@@ -1,5 +1,4 @@
 using System.Text;
-using Dcp.Server.Session;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
@@ -43,11 +42,9 @@ public sealed class PreparedTextsTests
     [InlineData("deallocated", null)]
     public void A_deallocate_of_one_name_is_known(string sql, string? expected)
     {
-        var bytes = Encoding.UTF8.GetBytes(sql);
-        byte[]? name = null;
-        var isOne = SqlText.Deallocates(bytes) && Deallocation.TryRead(bytes, out name);
+        var name = Catalogue.FactsOf(sql).Details?.Deallocates;
 
-        Assert.Equal(expected, isOne ? Encoding.UTF8.GetString(name!) : null);
+        Assert.Equal(expected, name is null ? null : Encoding.UTF8.GetString(name));
     }
 
     [Theory]
@@ -55,7 +52,7 @@ public sealed class PreparedTextsTests
     [InlineData("/* all */ discard all", true)]
     [InlineData("/* discard all */ select 1", false)]
     public void A_comment_does_not_hide_that_all_statements_go(string sql, bool expected) =>
-        Assert.Equal(expected, SqlText.MayTakeAllStatements(Encoding.UTF8.GetBytes(sql)));
+        Assert.Equal(expected, Catalogue.FactsOf(sql).Has(TextTraits.TakesAll));
 
     [Fact]
     public void A_long_name_is_cut_between_letters()

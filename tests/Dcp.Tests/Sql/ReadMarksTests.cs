@@ -43,6 +43,7 @@ public sealed class ReadMarksTests
     [InlineData("Update")]
     [InlineData("DELETE")]
     [InlineData("merge")]
+    [InlineData("upsert")]
     [InlineData("for")]
     [InlineData("pg_")]
     [InlineData("txid_")]
@@ -65,7 +66,10 @@ public sealed class ReadMarksTests
             .Array[0, 12]
             .Select(words => $"select {string.Concat(words.Select(word => s_words[word]))}\0")
             .Seeded()
-            .Sample(text => MayBeIn(text) || ReadScan.IsReadByItsWords(Encoding.UTF8.GetBytes(text)));
+            .Sample(text =>
+                MayBeIn(text)
+                || !FactsBuilder.Read(Encoding.UTF8.GetBytes(text), default, Catalogue.Trusting).Has(TextTraits.Primary)
+            );
 
     private static bool MayBeIn(string text) => ReadMarks.MayBeIn(Encoding.UTF8.GetBytes(text));
 }

@@ -6,10 +6,10 @@ namespace Dcp.Tests.Sql;
 /// <summary>Decisions by a statement's text whether a standby may run it.</summary>
 public sealed class ReadScanTests
 {
-    private static readonly SideEffects s_writers = new([
-        ("next_number", SideEffect.ByCall),
-        ("counted", SideEffect.ByUse),
-    ]);
+    private static readonly KnownNames s_writers = new Catalogue()
+        .Function("next_number", "begin update n set i = i + 1; end")
+        .View("counted", "next_number")
+        .Names(routesReads: true);
 
     [Theory]
     [InlineData("select 1")]
@@ -108,7 +108,7 @@ public sealed class ReadScanTests
         Assert.Equal(("select 1", standby), (Encoding.UTF8.GetString(rest), hint));
     }
 
-    private static bool IsRead(string sql) => ReadScan.IsRead(Encoding.UTF8.GetBytes(sql + '\0'), s_writers);
+    private static bool IsRead(string sql) => Catalogue.FactsOf(sql, s_writers).IsRead;
 
     private static ulong ShapeOf(string sql) => ReadScan.ShapeOf(Encoding.UTF8.GetBytes(sql));
 }

@@ -1,17 +1,16 @@
-using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
 
-public sealed class LocalChangesTests
+public sealed class SessionStepTests
 {
     [Theory]
-    [InlineData("set local search_path to a, \"B\"", "search_path ==a, \"B\"")]
-    [InlineData("SET LOCAL search_path = 'a' ; select 1", "search_path =='a'")]
-    [InlineData("set local schema 'a'", "search_path =='a'")]
-    [InlineData("set local time zone 'UTC'", "timezone =='UTC'")]
-    [InlineData("set local session authorization bob", "session_authorization ==bob")]
-    [InlineData("set local role bob", "role ==bob")]
+    [InlineData("set local search_path to a, \"B\"", "search_path =a, \"B\"")]
+    [InlineData("SET LOCAL search_path = 'a' ; select 1", "search_path =a")]
+    [InlineData("set local schema 'a'", "search_path =a")]
+    [InlineData("set local time zone 'UTC'", "timezone =UTC")]
+    [InlineData("set local session authorization bob", "session_authorization =bob")]
+    [InlineData("set local role bob", "role =bob")]
     [InlineData("set local search_path to default", "search_path ?")]
     [InlineData("set search_path to a", "")]
     [InlineData("set transaction read only", "")]
@@ -23,26 +22,44 @@ public sealed class LocalChangesTests
     [InlineData("select set_config('role', lower('a'), true)", "role ?")]
     [InlineData("select set_config('role', 'a', true) where $1", "role ?")]
     [InlineData("select case when $1 then set_config('role', 'a', true) end", "role ?")]
-    [InlineData("begin; set local role a; commit", "Begin, role ==a, End")]
-    [InlineData("start transaction; rollback to savepoint a; rollback", "Begin, Unknown, End")]
+    [InlineData("begin; set local role a; commit", "Begin, role =a, End")]
+    [InlineData("start transaction; rollback to savepoint a; rollback", "Begin, Rewind, End")]
     [InlineData("savepoint a", "")]
     [InlineData("select 'set local role a'", "")]
     [InlineData("set local", "")]
     [InlineData("select set_config(", "? ?")]
+    [InlineData("commit and chain; rollback and no chain", "End, Begin, End")]
+    [InlineData("create procedure p() begin atomic select 1; end", "")]
+    [InlineData("select set_config('a.b', 't'::bool::text, true)", "a.b ?")]
+    [InlineData("select set_config('a.b', 'abc'::varchar(2), true)", "a.b ?")]
+    [InlineData("select set_config('a.b', 17::text, 'on'::boolean)", "a.b =17")]
+    [InlineData("select set_config('sort_mem', E'it\\'s', true)", "work_mem =it's")]
     public void Settings_for_one_transaction_are_recognised(string sql, string expected)
     {
-        List<LocalChange> changes = [];
-        LocalChanges.Read(Encoding.UTF8.GetBytes(sql), changes);
+        var steps = Catalogue.FactsOf(sql).Steps.ToArray().Where(step => step.IsLocal.TruthIn(default) != false);
 
-        Assert.Equal(expected, string.Join(", ", changes.Select(Text)));
+        Assert.Equal(expected, string.Join(", ", steps.Select(Text)));
     }
 
-    private static string Text(LocalChange change) =>
-        change.Kind == LocalChangeKind.Set
-            ? $"{Text(change.Name, "")} {Text(change.Value, "=")}"
-            : change.Kind.ToString();
+    [Theory]
+    [InlineData(0, 2, 3)]
+    [InlineData(25, 2, 3)]
+    [InlineData(16, 0, 3)]
+    [InlineData(23, 0, 0)]
+    public void A_parameter_is_only_a_value_if_its_type_keeps_the_text(byte type, int value, int isLocal)
+    {
+        byte[] parse = [.. "select set_config($1, $2::text, $3)\0"u8, 0, 3, 0, 0, 0, 25, 0, 0, 0, type, 0, 0, 0, type];
+        var step = Assert.Single(TextFacts.Of(parse, default, Catalogue.Trusting).Steps.ToArray());
 
-    private static string Text(LocalValue value, string sign) =>
+        Assert.Equal((1, value, isLocal), (step.Name.Parameter, step.Value.Parameter, step.IsLocal.Parameter));
+    }
+
+    private static string Text(SessionStep step) =>
+        step.Kind is StepKind.Set or StepKind.Reset
+            ? $"{Text(step.Name, "")} {Text(step.IsUncertain ? default : step.Value, "=")}"
+            : step.Kind.ToString();
+
+    private static string Text(Argument value, string sign) =>
         value.Text is { } text ? sign + text
         : value.Parameter > 0 ? $"${value.Parameter}"
         : "?";

@@ -1,9 +1,8 @@
-using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
 
-public sealed class SoleSettingTests
+public sealed class SettingReaderTests
 {
     [Theory]
     [InlineData("set work_mem = '5MB'", "work_mem", false)]
@@ -23,52 +22,111 @@ public sealed class SoleSettingTests
     public void One_setting_by_itself_is_read(string sql, string? name, bool resets)
     {
         foreach (var text in (string[])[sql, sql + "\0", sql + "\0\0\0"])
-            Assert.Equal(new SoleSetting(name, resets), SoleSetting.Of(Encoding.UTF8.GetBytes(text)));
+        {
+            var facts = Catalogue.FactsOf(text);
+            var step = Assert.Single(facts.Steps.ToArray());
+            Assert.Equal((name, resets), (step.Name.Text, step.Kind != StepKind.Set));
+            Assert.Equal(resets, facts.MayReset);
+            Assert.True(facts.Has(TextTraits.Answerable));
+        }
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData("select 1")]
-    [InlineData("set")]
-    [InlineData("set work_mem")]
-    [InlineData("set work_mem = '5MB'; select 1")]
-    [InlineData("set a.b = 1; set c = 2")]
-    [InlineData("begin; set work_mem = '5MB'")]
-    [InlineData("set local work_mem = '5MB'")]
-    [InlineData("set session characteristics as transaction read only")]
-    [InlineData("set session authorization bob")]
-    [InlineData("set session_authorization = bob")]
-    [InlineData("set role = bob")]
-    [InlineData("set role bob")]
-    [InlineData("set names 'UTF8'")]
-    [InlineData("set transaction_isolation = 'serializable'")]
-    [InlineData("set transaction isolation level serializable")]
-    [InlineData("set seed = 0.5")]
-    [InlineData("set client_encoding = 'LATIN1'")]
-    [InlineData("reset client_encoding")]
-    [InlineData("set app. = 1")]
-    [InlineData("set größe = 1")]
-    [InlineData(@"set search_path = 'a\'; set work_mem = ' b'")]
-    [InlineData("reset")]
-    [InlineData("reset role")]
-    [InlineData("reset session authorization")]
-    [InlineData("reset work_mem; reset all")]
-    [InlineData("discard plans")]
-    [InlineData("discard all; select 1")]
-    public void Everything_else_is_left_to_the_database(string sql) =>
-        Assert.Null(SoleSetting.Of(Encoding.UTF8.GetBytes(sql)));
+    [InlineData("", "")]
+    [InlineData("select 1", "")]
+    [InlineData("set", "")]
+    [InlineData("set work_mem", "")]
+    [InlineData("set work_mem = '5MB'; select 1", "Set work_mem=5MB")]
+    [InlineData("begin; set work_mem = '5MB'", "Begin, Set work_mem=5MB")]
+    [InlineData("set local work_mem = '5MB'", "Set work_mem=5MB")]
+    [InlineData("set transaction isolation level serializable", "")]
+    [InlineData("set app. = 1", "")]
+    [InlineData("reset", "")]
+    [InlineData("discard plans", "")]
+    [InlineData("discard all; select 1", "DiscardAll")]
+    [InlineData("set app.a = 1, 2", "Set app.a")]
+    [InlineData("set app.a = null", "Set app.a")]
+    [InlineData("set app.a = 007", "Set app.a")]
+    [InlineData("set app.a = E'\\x41'", "Set app.a")]
+    [InlineData("set app.a from current", "Set app.a")]
+    [InlineData("set time zone interval '1' hour", "Set timezone")]
+    [InlineData("select set_config('a.b', 'c', false)", "Set a.b=c")]
+    [InlineData("select pg_advisory_unlock_all(), 1", "")]
+    public void Other_texts_are_left_to_the_database(string sql, string steps) =>
+        AssertSteps(sql, steps, isAnswerable: false);
 
-    [Fact]
-    public void Reset_all_leaves_the_role_alone_and_discard_all_does_not()
+    [Theory]
+    [InlineData("set a.b = 1; set c = 2", "Set a.b=1, Set c=2")]
+    [InlineData("set session authorization bob", "Set session_authorization=bob")]
+    [InlineData("set session_authorization = bob", "Set session_authorization=bob")]
+    [InlineData("set role = bob", "Set role=bob")]
+    [InlineData("set role bob", "Set role=bob")]
+    [InlineData("set names 'UTF8'", "Set client_encoding=UTF8")]
+    [InlineData("set transaction_isolation = 'serializable'", "Set transaction_isolation=serializable")]
+    [InlineData("set seed = 0.5", "Set seed=0.5")]
+    [InlineData("set client_encoding = 'LATIN1'", "Set client_encoding=LATIN1")]
+    [InlineData("reset client_encoding", "Reset client_encoding")]
+    [InlineData("set größe = 1", "Set größe=1")]
+    [InlineData("set search_path = 'a\\'; set work_mem = ' b'", "Set search_path=\"a\\\", Set work_mem= b")]
+    [InlineData("reset role", "Reset role")]
+    [InlineData("reset session authorization", "Reset session_authorization")]
+    [InlineData("reset work_mem; reset all", "Reset work_mem, ResetAll")]
+    [InlineData("discard ALL ;", "DiscardAll")]
+    [InlineData(
+        "SELECT pg_advisory_unlock_all();\nCLOSE ALL;\nUNLISTEN *;\nRESET ALL;",
+        "UnlockAll, DropAll, UnlistenAll, ResetAll"
+    )]
+    [InlineData(
+        "SET SESSION AUTHORIZATION DEFAULT;RESET ALL;CLOSE ALL;UNLISTEN *;SELECT "
+            + "pg_advisory_unlock_all();DISCARD SEQUENCES;DISCARD TEMP",
+        "Reset session_authorization, ResetAll, DropAll, UnlistenAll, UnlockAll, " + "DiscardSequences, DropAll"
+    )]
+    public void The_steps_are_all_that_settings_and_the_resets_of_drivers_do(string sql, string steps) =>
+        AssertSteps(sql, steps, isAnswerable: true);
+
+    [Theory]
+    [InlineData("set work_mem = '5MB'", "work_mem", "5MB")]
+    [InlineData("SET SESSION sort_mem TO 5000", "work_mem", "5000")]
+    [InlineData(
+        "set search_path to A, \"B c\", 'x,y', \"$user\", 'user', 1",
+        "search_path",
+        "a, \"B c\", \"x,y\", \"$user\", \"user\", 1"
+    )]
+    [InlineData("set search_path = ''", "search_path", "\"\"")]
+    [InlineData("set schema 'A'", "search_path", "\"A\"")]
+    [InlineData("set datestyle = SQL, 'DMY'", "datestyle", "sql, DMY")]
+    [InlineData("set time zone 'Europe/Berlin'", "timezone", "Europe/Berlin")]
+    [InlineData("set time zone -7", "timezone", "-7")]
+    [InlineData("set time zone 5.5", "timezone", "5.5")]
+    [InlineData("set xml option document", "xmloption", "document")]
+    [InlineData("set names 'LATIN1'", "client_encoding", "LATIN1")]
+    [InlineData("set role none", "role", "none")]
+    [InlineData("set session session authorization postgres", "session_authorization", "postgres")]
+    [InlineData("set enable_seqscan to OFF", "enable_seqscan", "off")]
+    [InlineData("set app.a = TRUE", "app.a", "true")]
+    [InlineData("set app.a = -1.50", "app.a", "-1.50")]
+    [InlineData("set app.a = 12345678901234567890", "app.a", "12345678901234567890")]
+    [InlineData("set app.a = E'a\\\\b\\'c'", "app.a", "a\\b'c")]
+    [InlineData("set app.a = $x$ü'$x$", "app.a", "ü'")]
+    [InlineData("set session.a = \"B\"\"c\"", "session.a", "B\"c")]
+    [InlineData("set local.a = ''", "local.a", "")]
+    [InlineData("set session characteristics as transaction read only", "default_transaction_read_only", "on")]
+    [InlineData(
+        "set session characteristics as transaction isolation level repeatable read",
+        "default_transaction_isolation",
+        "repeatable read"
+    )]
+    public void A_value_has_the_form_that_set_config_takes(string sql, string name, string value) =>
+        AssertSteps(sql, $"Set {name}={value}", isAnswerable: true);
+
+    private static void AssertSteps(string sql, string expected, bool isAnswerable)
     {
-        SoleSetting all = new(null, Resets: true);
-        Assert.True(all.Touches("work_mem"));
-        Assert.False(all.Touches("role"));
-        Assert.False(all.Touches("session_authorization"));
-        var discard = Assert.NotNull(SoleSetting.Of("discard ALL ;"u8));
-        Assert.True(discard.Discards);
-        Assert.True(discard.Touches("role"));
-        Assert.True(new SoleSetting("work_mem", Resets: false).Touches("WORK_MEM"));
-        Assert.False(new SoleSetting("work_mem", Resets: false).Touches("role"));
+        var facts = Catalogue.FactsOf(sql);
+        var steps =
+            from step in facts.Steps.ToArray()
+            select $"{step.Kind} {step.Name.Text}".TrimEnd() + (step.Value.Text is { } value ? $"={value}" : "");
+
+        Assert.Equal(expected, string.Join(", ", steps));
+        Assert.Equal(isAnswerable, facts.Has(TextTraits.Answerable));
     }
 }

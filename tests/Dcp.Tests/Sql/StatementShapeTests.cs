@@ -129,6 +129,25 @@ public sealed class StatementShapeTests
         }
     }
 
+    [Theory]
+    [InlineData("set app.token = zqx")]
+    [InlineData("SET LOCAL app.token TO \"zqx\", zqx; select 1")]
+    [InlineData("set app.token = U&\"zqx\"")]
+    [InlineData("alter role a set app.token = zqx")]
+    [InlineData("select 'a\\'', 'zqx', 'b'")]
+    [InlineData("select 'a'\n'b\\' zqx'")]
+    [InlineData("select E'a'\n'\\'', 'zqx'")]
+    [InlineData("select $a$ $b$ zqx $a$, 'zqx' -- zqx")]
+    [InlineData("do $$begin perform zqx; end$$")]
+    public void No_value_is_shown(string sql) => Assert.DoesNotContain("zqx", Shape(sql), StringComparison.Ordinal);
+
+    [Fact]
+    public void No_value_is_shown_after_a_character_that_ends_like_a_backslash()
+    {
+        byte[] sql = [.. "select E'"u8, 0x95, .. "\\', 'zqx', 'b'"u8];
+        Assert.Equal("select ?...", StatementShape.ToText(StatementShape.Write(sql, new byte[100])));
+    }
+
     private static Gen<T> One<T>(T[] of) => Gen.Int[0, of.Length - 1].Select(i => of[i]);
 
     private static string Shape(string sql) =>

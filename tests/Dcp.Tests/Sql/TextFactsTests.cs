@@ -1,66 +1,10 @@
 using System.Text;
-using CsCheck;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
 
-public sealed class StateScanTests
+public sealed class TextFactsTests
 {
-    private static readonly string[] s_words =
-    [
-        "select",
-        "select ",
-        " ",
-        " ",
-        ";",
-        "'",
-        "\"",
-        "$$",
-        "$a$",
-        "--",
-        "/*",
-        "*/",
-        "\n",
-        "set",
-        "SET",
-        "set_config",
-        "(",
-        ")",
-        ",",
-        "'a.b'",
-        "true",
-        "false",
-        "x",
-        "_",
-        ".",
-        "listen",
-        "into",
-        "INTO",
-        "temp",
-        "pg_temp",
-        "create",
-        "insert",
-        "update ",
-        "begin",
-        "pg_advisory_lock",
-        "setseed",
-        "nextval",
-        "\"",
-        ".",
-        "/",
-        "&",
-        "u&\"",
-        "pg_prepared_statements",
-        "with ",
-        "hold",
-        "declare",
-        "é",
-        "E'\\'",
-        "prepare",
-        "$1",
-        "\0",
-    ];
-
     [Theory]
     [InlineData("select 1")]
     [InlineData("  SELECT a_b FROM my_table WHERE x = 'set y'; ")]
@@ -86,8 +30,6 @@ public sealed class StateScanTests
     [InlineData("select 1; /* set x = 1; /* nested */ listen y; */ select 2")]
     [InlineData("select E'\\'; set x = 1; --'")]
     [InlineData("declare c cursor without hold for select 1")]
-    [InlineData("create table t(a int)")]
-    [InlineData("select * into t from u")]
     [InlineData("discard plans")]
     [InlineData("")]
     [InlineData(" ; ;")]
@@ -108,7 +50,7 @@ public sealed class StateScanTests
     [InlineData("prepare a as select set_config($1, 'b', false)", "Prepares, Settings, HiddenName")]
     [InlineData("deallocate a", "Deallocates")]
     [InlineData("execute a(1)", "Executes")]
-    [InlineData("create table a as execute b", "Executes")]
+    [InlineData("create table a as execute b", "Executes, Temporary")]
     [InlineData("create temp table a(b int)", "Temporary")]
     [InlineData("CREATE LOCAL TEMPORARY TABLE a(b int)", "Temporary")]
     [InlineData("create or replace temp view a as select 1", "Temporary")]
@@ -123,10 +65,10 @@ public sealed class StateScanTests
     [InlineData("declare c cursor with hold for select 1", "Cursors")]
     [InlineData("close c", "Ends")]
     [InlineData("drop table a", "Ends")]
-    [InlineData("do $$begin perform 1; end$$", "Unknown")]
-    [InlineData("do $$begin perform LastVal(); end$$", "Unknown, Recalls")]
-    [InlineData("call p()", "Unknown")]
-    [InlineData("explain analyze create temp table a as select 1", "Unknown")]
+    [InlineData("do $$begin perform 1; end$$", "None")]
+    [InlineData("do $$begin perform LastVal(); end$$", "Recalls")]
+    [InlineData("call p()", "None")]
+    [InlineData("explain analyze create temp table a as select 1", "Temporary")]
     [InlineData("select set_config('a', 'b', false)", "Settings")]
     [InlineData("select set_config('a', 'b', $1)", "Settings")]
     [InlineData("select set_config('a' || 'b', 'b', false)", "Settings, HiddenName")]
@@ -134,7 +76,7 @@ public sealed class StateScanTests
     [InlineData("select set_config('a', array['b', 'true'][1], false)", "Settings")]
     [InlineData("select set_config(name, 'b', true and false)", "Settings, HiddenName")]
     [InlineData("select 1; set x = 2", "Settings")]
-    [InlineData("select nextval('s'), setval('t', 1)", "Draws")]
+    [InlineData("select nextval('s'), setval('t', 1)", "None")]
     [InlineData("insert into t values (CURRVAL('s'))", "Recalls")]
     [InlineData("select \"lastval\"()", "Recalls")]
     [InlineData("select count(*) from pg_prepared_statements", "Lists")]
@@ -155,7 +97,7 @@ public sealed class StateScanTests
     [InlineData("select U&\"set\\005fconfig\"('a', 'b', false)", "Unknown")]
     [InlineData("select u&\"set!005fconfig\" uescape '!' ('a', 'b', false)", "Unknown")]
     [InlineData("select * from U&\"pg\\005ftemp\".t", "Unknown")]
-    [InlineData("set U&\"work\\005fmem\" = '1MB'", "Settings, Unknown")]
+    [InlineData("set U&\"work\\005fmem\" = '1MB'", "Settings, HiddenName")]
     public void May_leave(string sql, string effects)
     {
         var expected = Enum.Parse<StateEffects>(effects);
@@ -166,7 +108,7 @@ public sealed class StateScanTests
     [Fact]
     public void A_call_by_a_dot_is_found_however_it_is_written()
     {
-        SideEffects own = new([("enter", SideEffect.ByCall)]);
+        var own = new Catalogue().Function("enter", "begin listen a; end").Names();
         string[] blanks = ["", " ", "\t", "\r\n", "/* c */", " -- c\n  "];
         string[] values = ["(7::int8)", "x[1]", "$1", "$12", "(7)_._int8", "(7)_._\"a b\"", "$1_._größe"];
         var starts =
@@ -180,8 +122,7 @@ public sealed class StateScanTests
         {
             Assert.Equal(StateEffects.Locks, Of($"{start}pg_advisory_lock"));
             Assert.Equal(StateEffects.Locks, Of($"{start}\"pg_advisory_lock\" from a_table_with_a_long_name"));
-            var sql = Encoding.UTF8.GetBytes($"{start}enter");
-            Assert.Equal(StateEffects.Calls, own.EffectsOf(sql, StateScan.IsPlain(sql, own)));
+            Assert.Equal(StateEffects.Listens, Catalogue.FactsOf($"{start}enter", own).Indirect);
         });
     }
 
@@ -189,9 +130,11 @@ public sealed class StateScanTests
     [InlineData("select tenant_42.users.id, t10.nextval from tenant_42.users, t10")]
     [InlineData("select 10.5, '12:00:00.123' from hosts where name = 'web01.example.com'")]
     [InlineData("select * from files where name in ('backup-2024.tar.gz', '/app/.env.local')")]
-    [InlineData("select \"public\".\"User\".\"id\", (address).city from \"public\".\"User\" where id = $1")]
+    [InlineData("select \"public\".\"User\".\"id\" from \"public\".\"User\" where id = $1")]
     public void Dots_in_names_numbers_and_strings_leave_a_statement_plain(string sql) =>
-        Assert.True(StateScan.IsPlain(Encoding.UTF8.GetBytes(sql)));
+        Assert.True(
+            QuickScan.TryRead(Encoding.UTF8.GetBytes(sql), default, KnownNames.Bare, out var facts) && facts.IsPlain
+        );
 
     [Fact]
     public void Names_of_custom_settings_are_noted()
@@ -207,56 +150,100 @@ public sealed class StateScanTests
                     "set local e.f = 1",
                 ]
         )
-            StateScan.Of(Encoding.UTF8.GetBytes(sql), false, names);
+            Catalogue.FactsOf(sql, KnownNames.Trusting(names, routesReads: false));
 
         Assert.Equal(["My.x", "a.b", "app.tenant", "c.d"], names.All);
     }
 
     [Fact]
-    public void With_backslashes_in_strings_only_plain_statements_are_known()
+    public void The_rules_of_the_session_decide_where_a_string_ends()
     {
-        Assert.Equal(StateEffects.Unknown, StateScan.Of("select '\\'; set x = 1; --'"u8, backslashes: true, null));
-        Assert.Equal(StateEffects.None, StateScan.Of("select '\\'"u8, backslashes: true, null));
+        const string sql = "select '\\'; set x = 1; --'";
+        Assert.Equal(StateEffects.None, Catalogue.FactsOf(sql, rules: SqlRules.Backslashes).All);
+        Assert.Equal(StateEffects.None, Catalogue.FactsOf("select '\\'", rules: SqlRules.Backslashes).All);
+        Assert.Equal(StateEffects.Settings, Of(sql));
+        Assert.True(Catalogue.FactsOf(sql, rules: SqlRules.Unsure).All.HasFlag(StateEffects.Unknown));
+
+        byte[] twoBytes = [.. "select E'"u8, 0x95, .. "\\'; listen a; --'"u8];
+        Assert.Equal(StateEffects.Listens, TextFacts.Of(twoBytes, SqlRules.TwoBytes, KnownNames.Bare).All);
+        Assert.Equal(StateEffects.None, TextFacts.Of(twoBytes, SqlRules.Standard, KnownNames.Bare).All);
     }
 
-    /// <summary>The fast way out may not be taken where reading word by word finds something.</summary>
-    [Fact]
-    public void The_quick_scan_only_accepts_statements_without_effects() =>
-        Gen.Int[0, s_words.Length - 1]
-            .Array[0, 14]
-            .Seeded()
-            .Sample(
-                words =>
-                {
-                    var sql = Encoding.UTF8.GetBytes(string.Concat(words.Select(word => s_words[word])));
-                    if (StateScan.IsPlain(sql))
-                        Assert.Equal(StateEffects.None, StatementEffects.Of(sql, null));
-                },
-                iter: 50_000
-            );
+    [Theory]
+    [InlineData("create table t(a int)")]
+    [InlineData("select * into t from u")]
+    public void A_new_table_may_be_temporary_by_the_search_path(string sql)
+    {
+        var facts = Catalogue.FactsOf(sql);
+        Assert.Equal((StateEffects.None, StateEffects.Temporary), (facts.Effects, facts.Indirect));
+    }
 
-    [Fact]
-    public void Any_bytes_are_read_to_the_end() =>
-        Gen
-            .Byte.Array[0, 200]
-            .Seeded()
-            .Sample(
-                bytes =>
-                {
-                    SqlReader reader = new(bytes);
-                    var last = -1;
-                    while (reader.Read())
-                    {
-                        if (reader.Next <= last)
-                            throw new InvalidOperationException("no progress");
-                        last = reader.Next;
-                    }
+    [Theory]
+    [InlineData("set local seed = 0.5", "Unsure")]
+    [InlineData("select set_config('seed', '0.5', true)", "Unsure")]
+    [InlineData("with a as (select 1 as merge) select merge into temp b from a", "Temporary")]
+    [InlineData("create function f(atomic int) returns int return 1; listen a", "Temporary, Listens")]
+    [InlineData("create procedure p() begin atomic end; listen a", "Temporary, Listens")]
+    [InlineData("create procedure p() begin atomic select 1; select 2; end; listen a", "Temporary, Listens")]
+    public void Unusual_forms_hide_no_effect(string sql, string effects) =>
+        Assert.Equal(Enum.Parse<StateEffects>(effects), Of(sql));
 
-                    StatementEffects.Of(bytes, new CustomNames());
-                },
-                iter: 20_000
-            );
+    [Theory]
+    [InlineData(
+        "select \"u\".\"id\", count(*) filter (where a > 1) as \"n\" from \"public\".\"users\" as \"u\" "
+            + "group by 1 limit $1 offset $2"
+    )]
+    [InlineData(
+        "insert into public.t (a, \"b\") values ($1, now()), ($2, default) on conflict (a) do "
+            + "update set (b) = row(1) returning id"
+    )]
+    [InlineData(
+        "INSERT INTO \"public\".\"Order\"(\"a\") SELECT unnest($1::int[]) ON CONFLICT ON CONSTRAINT " + "c DO NOTHING"
+    )]
+    [InlineData("insert into setseed (a) values (1)")]
+    [InlineData("insert into t as x (a) overriding system value values (1)")]
+    [InlineData(
+        "select row_number() over (partition by a order by b rows between 1 preceding and " + "current row) from t"
+    )]
+    [InlineData(
+        "select cast(a as numeric(10, 2)), b::varchar(3), c::character varying(3), "
+            + "d::my_type(1), e at time zone ('UTC') from t"
+    )]
+    [InlineData(
+        "with recursive a(x) as (select 1), b (y, z) as not materialized (values (1, 2)), "
+            + "c(i) as (delete from t) table b"
+    )]
+    [InlineData(
+        "select * from (values (1, 2)) v(a, b), unnest($1) with ordinality u(c, d), " + "generate_series(1, 2) as g(e)"
+    )]
+    [InlineData(
+        "select distinct on (a) coalesce(b, 1), extract(year from c) from t join u using (a) "
+            + "where exists (select 1) for update"
+    )]
+    [InlineData(
+        "select percentile_cont(0.5) within group (order by a) from t where b = any ($1) and " + "(c, d) in ((1, 2))"
+    )]
+    [InlineData(
+        "merge into t using s on (t.a = s.a) when matched then update set b = 1 when not "
+            + "matched then insert (a) values (1)"
+    )]
+    [InlineData("/* controller='x' */ update t set note = 'set role a; listen b' where id = $1 -- " + "set_config(")]
+    [InlineData("select \"public\".\"User\".\"id\", (address).city from \"public\".\"User\" where id = $1")]
+    [InlineData("select a as into, b as execute from t")]
+    [InlineData("copy t (a, b) from stdin with (format csv)")]
+    public void An_everyday_statement_is_plain_and_needs_no_memory(string sql)
+    {
+        var names = new Catalogue().Function("f", "begin listen a; end").View("w", "f").Names(routesReads: true);
+        var bytes = Encoding.UTF8.GetBytes(sql);
+        var facts = TextFacts.Of(bytes, default, names);
+        Assert.True(facts is { IsPlain: true, Details: null }, facts.Details?.Cause?.Why);
+        Assert.True(TextFacts.Of(bytes, default, KnownNames.Bare).IsPlain);
 
-    private static StateEffects Of(string sql) =>
-        StateScan.Of([.. Encoding.UTF8.GetBytes(sql), 0], backslashes: false, new CustomNames());
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        TextFacts.Of(bytes, default, names);
+        TextFacts.Of(bytes, default, KnownNames.Bare);
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+    }
+
+    private static StateEffects Of(string sql) => Catalogue.FactsOf(sql).All;
 }

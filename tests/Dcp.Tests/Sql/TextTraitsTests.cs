@@ -1,9 +1,8 @@
-using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
 
-public sealed class RetriableSqlTests
+public sealed class TextTraitsTests
 {
     [Theory]
     [InlineData("select 1", true)]
@@ -21,7 +20,7 @@ public sealed class RetriableSqlTests
     [InlineData("select", true)]
     [InlineData("selects 1", false)]
     [InlineData("update t set a = 1; update t set a = 2", false)]
-    [InlineData("select ';'", false)]
+    [InlineData("select ';'", true)]
     [InlineData("begin", false)]
     [InlineData("commit", false)]
     [InlineData("call p()", false)]
@@ -34,5 +33,13 @@ public sealed class RetriableSqlTests
     [InlineData("/* one /* within */ select 1", false)]
     [InlineData("-- only a comment", false)]
     public void One_statement_that_cannot_end_a_transaction_within_itself_may_be_run_again(string sql, bool may) =>
-        Assert.Equal(may, RetriableSql.Is(Encoding.UTF8.GetBytes(sql)));
+        Assert.Equal(may, Catalogue.FactsOf(sql).Has(TextTraits.Data));
+
+    [Theory]
+    [InlineData("select nextval('s'), setval('t', 1)", "Ordinary, Data, Query, Primary, Draws")]
+    [InlineData("select pg_advisory_xact_lock(1)", "Ordinary, Data, Query, Primary, Advisory, WaitsForLock")]
+    [InlineData("select pg_advisory_unlock(1)", "Ordinary, Data, Query, Primary, Advisory")]
+    [InlineData("call p()", "Routine")]
+    public void A_text_has_traits(string sql, string traits) =>
+        Assert.Equal(traits, Catalogue.FactsOf(sql).Traits.ToString());
 }
