@@ -18,22 +18,22 @@ internal enum TextTraits : ushort
     /// <summary>A standby must not run it: it may write, lock rows or ask about its host. Only with reads.</summary>
     Primary = 1 << 3,
 
-    /// <summary>It may take a number from a sequence.</summary>
+    /// <summary>The text may take a number from a sequence.</summary>
     Draws = 1 << 4,
 
-    /// <summary>It uses an advisory lock of any kind.</summary>
+    /// <summary>The text uses an advisory lock of any kind.</summary>
     Advisory = 1 << 5,
 
-    /// <summary>It may wait for an advisory lock.</summary>
+    /// <summary>The text may wait for an advisory lock.</summary>
     WaitsForLock = 1 << 6,
 
-    /// <summary>It cancels or ends a process by its id.</summary>
+    /// <summary>The text cancels or ends a process by its id.</summary>
     Signals = 1 << 7,
 
-    /// <summary>It may deallocate prepared statements.</summary>
+    /// <summary>The text may deallocate prepared statements.</summary>
     TakesAll = 1 << 8,
 
-    /// <summary>It may change the schema.</summary>
+    /// <summary>The text may change the schema.</summary>
     ChangesSchema = 1 << 9,
 
     /// <summary>Its <see cref="TextDetails.Steps"/> are all that it does, so dcp may answer it itself.</summary>
