@@ -157,7 +157,7 @@ internal sealed partial class PoolState
         client.Begin(now);
         if (client.Kind == ServerKind.Shared)
         {
-            if (_waiting.Count == 0 && !_terms.IsPaused && !IsFull && FindIdle(client.Home, now) is { } server)
+            if (_waiting.Count == 0 && !_terms.IsPaused && !IsFull && FindIdle(client, now) is { } server)
                 return Lend(server, client);
             if (client.InLogin && !_logins.IsAway && _logins.IsPause(now) && !HasLiveServer)
             {
@@ -246,7 +246,7 @@ internal sealed partial class PoolState
             return PoolDecision.Wait(PoolReason.Paused);
         if (_waiting.First(ServerKind.Shared) is { } first && !IsFull)
         {
-            if (FindIdle(first.Home, now) is { } server)
+            if (FindIdle(first, now) is { } server)
             {
                 _waiting.Remove(first);
                 return Lend(server, first);
@@ -351,11 +351,11 @@ internal sealed partial class PoolState
     /// An idle server that needs no check, preferably on the client's reactor. With round robin it is the next one in
     /// turn, so that all have the same load.
     /// </summary>
-    private PooledServer? FindIdle(int home, long now)
+    private PooledServer? FindIdle(Waiter client, long now)
     {
         if (_shared.CountIdle == 0)
             return null;
-        var found = _isRoundRobin ? null : _shared.IdleOn(home, first: false);
+        var found = _isRoundRobin ? null : _shared.IdleFor(client);
         if (found is null || IsUnsure(found, now))
             found = _shared.IdleEnd(_isRoundRobin);
         return found is null || IsUnsure(found, now) ? null : found;

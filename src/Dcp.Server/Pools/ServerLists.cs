@@ -84,6 +84,28 @@ internal sealed class ServerLists(int reactors)
     /// <summary>The idle server on this reactor that became idle first or last, or null.</summary>
     internal PooledServer? IdleOn(int reactor, bool first) => first ? _idle[reactor].First : _idle[reactor].Last;
 
+    /// <summary>
+    /// An idle server on the client's reactor, or null: the last one to become idle, unless one of the few before it
+    /// has the client's parameters and it has not.
+    /// </summary>
+    internal PooledServer? IdleFor(Waiter client)
+    {
+        // The lock is held meanwhile, and servers that were idle for long should be able to time out.
+        const int mostCompared = 16;
+        var last = _idle[client.Home].Last;
+        if (last?.Previous is null || client.Parameters is not { } wanted)
+            return last;
+
+        var server = last;
+        for (var i = 0; i < mostCompared && server is not null; i++, server = server.Previous)
+        {
+            if (server.Has(wanted))
+                return server;
+        }
+
+        return last;
+    }
+
     /// <summary>The idle server on any reactor that became idle first or last, or null.</summary>
     internal PooledServer? IdleEnd(bool first)
     {

@@ -26,6 +26,9 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The kind of server that the client waits for.</summary>
     internal ServerKind Kind { get; set; }
 
+    /// <summary>The client's parameters. A free server that has them is preferred.</summary>
+    internal ParameterValues? Parameters { get; set; }
+
     /// <summary>The place in the order of arrival. <see cref="WaitingLine"/> maintains it.</summary>
     internal long Number { get; set; }
 

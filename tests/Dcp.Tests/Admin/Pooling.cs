@@ -156,6 +156,11 @@ internal sealed class Pooling : IAsyncDisposable
             if (type != FrontendCode.Query)
                 return;
             var sql = Encoding.UTF8.GetString(body[..^1]);
+
+            // An empty catalogue.
+            if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
+                BackendMessages.WriteDataRow(answer, "n", "1", "", "0");
+
             BackendMessages.WriteCommandComplete(answer, sql);
             BackendMessages.WriteReadyForQuery(
                 answer,

@@ -75,7 +75,6 @@ internal sealed class ParameterValues
     private readonly long _number = Interlocked.Increment(ref s_made);
 
     private SqlRules? _rules;
-    private int _hash;
 
     private ParameterValues(KeyValuePair<string, string>[] items) => _items = items;
 
@@ -131,9 +130,6 @@ internal sealed class ParameterValues
             ? this
             : new ParameterValues(Array.FindAll(_items, item => which(item.Key)));
 
-    /// <summary>A number that is equal for sets that match, and never 0.</summary>
-    internal int Hash => _hash != 0 ? _hash : _hash = FindHash();
-
     /// <summary>Both sets have the same parameters with the same values, in any order.</summary>
     internal bool Matches(ParameterValues other)
     {
@@ -180,15 +176,6 @@ internal sealed class ParameterValues
                 ? _items[place].Value
                 : this[item.Key];
         return value is not null && ValuesEqual(item.Key, item.Value, value);
-    }
-
-    private int FindHash()
-    {
-        var hash = 0;
-        foreach (var (_, value) in _items)
-            hash += StringComparer.OrdinalIgnoreCase.GetHashCode(value);
-
-        return hash | 1;
     }
 
     private SqlRules FindRules() =>

@@ -83,6 +83,9 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int CancelsUnderWay { get; set; }
 
+    /// <summary>The server could run a request of a client with these parameters as it is.</summary>
+    internal virtual bool Has(ParameterValues parameters) => true;
+
     /// <summary>The server's own part of the pool's lifetime.</summary>
     internal long ShareOf(long lifetime, int jitter) =>
         jitter == 0 ? lifetime : (long)(lifetime * (1 - (jitter / 100.0 * ConnectionIds.PlaceOf(Id))));

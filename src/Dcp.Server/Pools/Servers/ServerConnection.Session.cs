@@ -73,6 +73,32 @@ internal sealed partial class ServerConnection
 
     internal bool HasConnectQuery => Pool.Database.Config.ConnectQuery is { Length: > 0 };
 
+    /// <summary>Drops a reply to one of <see cref="Unqueued"/>. False if that statement has failed.</summary>
+    internal bool SkipUnqueued(BackendCode code)
+    {
+        if (code == BackendCode.CommandComplete)
+            Unqueued--;
+
+        return code
+            is BackendCode.ParseComplete
+                or BackendCode.BindComplete
+                or BackendCode.DataRow
+                or BackendCode.CommandComplete
+                or BackendCode.NoticeResponse
+                or BackendCode.NotificationResponse;
+    }
+
+    /// <summary>Notes that settings were rolled back to these. The server has reported what it reports.</summary>
+    internal void RolledBackTo(ParameterValues before)
+    {
+        foreach (var (name, value) in Parameters.Items)
+            before = IsReported(name) ? before.With(name, value) : before;
+
+        Parameters = before;
+    }
+
+    internal override bool Has(ParameterValues parameters) => Dirt == Dirt.None && parameters.Matches(Parameters);
+
     /// <summary>Notes a parameter that the server has reported.</summary>
     internal void Follow(string name, string value)
     {

@@ -108,21 +108,6 @@ internal static class ServerQuery
     internal static Task<ErrorFields?> DropAnswerAsync(ServerConnection server, TimeSpan limit) =>
         AwaitAsync(server, null, limit);
 
-    /// <summary>Drops a reply to one of <see cref="ServerConnection.Unqueued"/>. False if that has failed.</summary>
-    internal static bool SkipUnqueued(ServerConnection server, BackendCode code)
-    {
-        if (code == BackendCode.CommandComplete)
-            server.Unqueued--;
-
-        return code
-            is BackendCode.ParseComplete
-                or BackendCode.BindComplete
-                or BackendCode.DataRow
-                or BackendCode.CommandComplete
-                or BackendCode.NoticeResponse
-                or BackendCode.NotificationResponse;
-    }
-
     private static void Send(ServerConnection server, string sql)
     {
         FrontendMessages.WriteQuery(server.Connection!, sql);
@@ -215,9 +200,6 @@ internal static class ServerQuery
         ref ErrorFields? error
     )
     {
-        if (server.Unqueued > 0 && code != BackendCode.ParameterStatus)
-            return SkipUnqueued(server, code);
-
         switch (code)
         {
             case BackendCode.ReadyForQuery:

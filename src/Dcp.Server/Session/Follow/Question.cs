@@ -11,8 +11,10 @@ internal sealed class Question
     /// <summary>Limit of questions. When it is reached all are forgotten, and servers prepare them again.</summary>
     private const int Most = 1000;
 
-    private static readonly ConcurrentDictionary<(StateEffects About, string Names, bool IsCockroach), Question> s_all =
-        new();
+    private static readonly ConcurrentDictionary<
+        (StateEffects About, string Names, bool IsCockroach, string[]? Hashed),
+        Question
+    > s_all = new();
     private static long s_made;
 
     private Question(string sql)
@@ -31,15 +33,20 @@ internal sealed class Question
     internal Statement Statement { get; }
 
     /// <inheritdoc cref="StateQuestion.Of"/>
-    internal static Question Of(StateEffects about, IReadOnlyList<string> custom, bool isCockroach)
+    internal static Question Of(
+        StateEffects about,
+        IReadOnlyList<string> custom,
+        bool isCockroach,
+        string[]? hashed = null
+    )
     {
-        var key = (about, custom.Count == 1 ? custom[0] : string.Join('\0', custom), isCockroach);
+        var key = (about, custom.Count == 1 ? custom[0] : string.Join('\0', custom), isCockroach, hashed);
         if (s_all.TryGetValue(key, out var known))
             return known;
 
         if (s_all.Count >= Most)
             s_all.Clear();
 
-        return s_all.GetOrAdd(key, new Question(StateQuestion.Of(about, custom, isCockroach)));
+        return s_all.GetOrAdd(key, new Question(StateQuestion.Of(about, custom, isCockroach, hashed)));
     }
 }

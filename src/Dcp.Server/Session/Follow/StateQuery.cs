@@ -14,6 +14,14 @@ internal static class StateQuery
 {
     private const StateEffects Pinning = StateEffects.Temporary | StateEffects.Locks | StateEffects.Cursors;
 
+    /// <summary>The effects that certainly are changes of settings.</summary>
+    private const StateEffects OfSettings =
+        StateEffects.Settings
+        | StateEffects.Resets
+        | StateEffects.Discards
+        | StateEffects.HiddenName
+        | StateEffects.AnySetting;
+
     /// <summary>The effects that a DISCARD ALL by itself is noted with.</summary>
     private const StateEffects OfDiscard = StateEffects.Discards | StateEffects.Resets | StateEffects.Rescopes;
 
@@ -45,6 +53,15 @@ internal static class StateQuery
             (answer, error) = await AskAsync(session, server, plan);
         }
 
+        var fingerprints = server.Pool.Database.Fingerprints;
+        if (error is null && answer.Fingerprint is { } hash)
+        {
+            if (fingerprints.IsOf(server, hash))
+                about &= ~StateEffects.Settings;
+            else
+                error = await ListSettingsAsync(session, server, answer);
+        }
+
         if (error is null && plan.Asked is { } asked && (about & StateEffects.Settings) != 0)
             state.Ledger!.Complete(answer, asked, server, session.Parameters);
 
@@ -71,6 +88,9 @@ internal static class StateQuery
 
         Listening.Attend(session, server);
         Apply(session, server, about, answer);
+        if (answer.Fingerprint is not null && (about & StateEffects.Settings) != 0)
+            fingerprints.Add(server, answer.Fingerprint);
+
         session.StartupValues?.Given();
         var kept = state.Pins & ~about & ~(isReset ? StateEffects.HiddenName : StateEffects.None);
         var found = answer.Found | (seen & StateEffects.Keeps) | Hidden(session, seen, answer);
@@ -79,6 +99,19 @@ internal static class StateQuery
             return await DropAsync(session, server);
 
         return !state.IsPinned || IsPrepared(session, server) || await Prepare.RunAsync(session);
+    }
+
+    private static async Task<ErrorFields?> ListSettingsAsync(
+        ClientSession session,
+        ServerConnection server,
+        StateAnswer answer
+    )
+    {
+        var (listed, error) = await AskSettingsAsync(session, server);
+        foreach (var (name, value) in listed.Settings)
+            answer.Set(name, value);
+
+        return error;
     }
 
     private static Plan PlanOf(ClientSession session, ServerConnection server)
@@ -104,10 +137,20 @@ internal static class StateQuery
         // A client that can prepare any statement could replace the question, and hide what it leaves to another user.
         var mayBeReplaced =
             (seen & (StateEffects.Unknown | StateEffects.Prepares | StateEffects.Deallocates)) != 0
-            && (server.Pool.HasForcedUser || server.Pool.Database.SignsIdentity);
+            && (session.UserName != server.Pool.User.Name || server.Pool.Database.SignsIdentity);
         var isPrepared = !mayBeReplaced && !server.IsCockroach && session.Host.Settings.MaxPreparedStatements > 0;
-        var names = asked ?? server.Pool.Database.Effects.Custom.All;
-        return new Plan(about, asked, Question.Of(parts, names, server.IsCockroach), isPrepared);
+        var effects = server.Pool.Database.Effects;
+
+        // Code that dcp cannot read rarely changes a setting, and a hash shows that.
+        var isQuiet = asked is null && isPrepared && state.Mode == TransactionState.Follow && (seen & OfSettings) == 0;
+        var hashed = isQuiet ? effects.Names.Settings : null;
+        parts &= hashed is null ? parts : ~StateEffects.Settings;
+        return new Plan(
+            about,
+            asked,
+            Question.Of(parts, asked ?? effects.Custom.All, server.IsCockroach, hashed),
+            isPrepared
+        );
     }
 
     /// <summary>
@@ -184,11 +227,12 @@ internal static class StateQuery
         answer ??= await ServerQuery.AskAsync(server, question.Sql);
         if (answer.Error is { IsFatal: false } && server.IsUsable)
         {
+            // No hash then: it would have another statement_timeout in it, and a role may not be allowed to read all.
             var lists = (plan.About & StateEffects.Settings) != 0 && plan.Asked is null;
-            answer = await ServerQuery.AskAsync(
-                server,
-                StateQuestion.InTime(question.Sql, lists, server.InRecovery == true)
-            );
+            var sql = lists
+                ? StateQuestion.Of(plan.About, server.Pool.Database.Effects.Custom.All, server.IsCockroach)
+                : question.Sql;
+            answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(sql, lists, server.InRecovery == true));
             if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })
                 await ServerQuery.RunAsync(server, "ROLLBACK");
         }

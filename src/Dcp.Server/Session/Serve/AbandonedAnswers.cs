@@ -40,7 +40,7 @@ internal sealed class AbandonedAnswers(ServerConnection server)
         var (connection, replies) = (server.Connection!, server.Replies);
         while (true)
         {
-            while (!IsLost && replies.TryTakeMade(out _)) { }
+            while (!IsLost && server.Unqueued == 0 && replies.TryTakeMade(out _)) { }
             // Such a server waits for its client. A Sync from dcp would commit a batch that the client has not ended.
             IsLost |= replies.IsBatchOpen || replies.IsIgnoring || replies.Doubtful;
             var input = connection.Input;
@@ -80,6 +80,9 @@ internal sealed class AbandonedAnswers(ServerConnection server)
     /// <param name="body">Empty if it is too long to be read.</param>
     private bool Receive(BackendCode code, ReadOnlySpan<byte> body)
     {
+        if (server.Unqueued > 0 && code != BackendCode.ParameterStatus)
+            return server.SkipUnqueued(code);
+
         switch (code)
         {
             case BackendCode.ReadyForQuery:
@@ -98,7 +101,7 @@ internal sealed class AbandonedAnswers(ServerConnection server)
                 break;
             case BackendCode.CommandComplete when CommandTag.ChangesSchema(body):
                 IsSpoiled = true;
-                server.Pool.Database.Effects.SchemaChanged(CommandTag.MakesFunction(body));
+                server.Pool.Database.Effects.LookSoon();
                 break;
             case BackendCode.CommandComplete:
                 IsSpoiled |= CommandTag.TakesAllStatements(body) || CommandTag.Deallocates(body);

@@ -78,6 +78,17 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal Prelude? Prelude { get; set; }
 
+    /// <summary>
+    /// The server's parameters before a prelude that shares the transaction of the present request; otherwise null.
+    /// </summary>
+    internal ParameterValues? Joined { get; set; }
+
+    /// <summary>A request has failed since that prelude.</summary>
+    internal bool HasFailed { get; set; }
+
+    /// <summary>The client's next request has to wait until the present one is answered, with all around it.</summary>
+    internal bool HoldsInput => Prelude is { IsSent: true, Taken: > 0 } || AskedAhead is not null || Joined is not null;
+
     /// <summary>The question that was sent behind the present request; null if there is none.</summary>
     internal Question? AskedAhead { get; set; }
 
@@ -172,6 +183,21 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Ends the lease because the client moves to another process and takes its server along.</summary>
     internal ServerConnection? Depart() => Server is null ? null : End();
 
+    /// <summary>
+    /// Notes the end of a request that shared its transaction with the prelude. If it has failed, the server has the
+    /// last client's settings again, and nothing of this one's.
+    /// </summary>
+    internal void EndJoined(ParameterValues before)
+    {
+        if (HasFailed)
+        {
+            Server!.RolledBackTo(before);
+            session.FollowedState?.TakeSeen();
+        }
+
+        (Joined, HasFailed) = (null, false);
+    }
+
     /// <summary>Notes a request to a server that owed nothing.</summary>
     internal void QueryStarted()
     {
@@ -234,6 +260,7 @@ internal sealed class Lease(ClientSession session)
             EndEscorts(server);
 
         session.FollowedState?.EndChanges();
+        (Joined, HasFailed) = (null, false);
         Server = null;
         AwaitsNotification = IsInExchange = IsUnused = IsPlain = _runs = false;
         session.ToClient.CollectEvents();

@@ -136,7 +136,7 @@ internal static class PlainQuery
         if (!Takes(session, server, facts, input))
             return false;
 
-        session.Lease.Prelude?.Send(server);
+        session.Lease.Prelude?.Send(server, MayJoin(session, facts));
         var output = server.Connection!;
         if (!request.Text.IsEmpty)
         {
@@ -159,6 +159,12 @@ internal static class PlainQuery
         session.FollowedState?.Executed(isUnnamed: true);
         return true;
     }
+
+    /// <summary>The statement leaves nothing if it fails, and its client does not keep the server.</summary>
+    private static bool MayJoin(ClientSession session, in TextFacts facts) =>
+        facts.Has(TextTraits.Data)
+        && (facts.All & ~(StateEffects.Settings | StateEffects.Rescopes)) == 0
+        && session.FollowedState is { Mode: TransactionState.Follow, IsPinned: false };
 
     /// <summary>No feature has to see a request with these facts before it is sent.</summary>
     private static bool Takes(

@@ -10,9 +10,9 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Cleans a server and gives it the client's settings and signed identity, in the packet of the client's request. The
-/// statements form a transaction of their own, so the client's ROLLBACK does not undo them. They have no Sync, so after
-/// an error the database skips the request too. It then runs on another server, which <see cref="Prepare"/> sets up.
-/// One for each client that has needed one.
+/// statements usually form a transaction of their own, so the client's ROLLBACK does not undo them. They have no Sync,
+/// so after an error the database skips the request too. It then runs on another server, which <see cref="Prepare"/>
+/// sets up. One for each client that has needed one.
 /// </summary>
 internal sealed class Prelude
 {
@@ -97,7 +97,10 @@ internal sealed class Prelude
     }
 
     /// <summary>Writes the statements, unless that has happened. The client's request has to follow at once.</summary>
-    internal void Send(ServerConnection server)
+    /// <param name="mayJoin">
+    /// The request is one statement that can share its transaction, which saves the database BEGIN and COMMIT.
+    /// </param>
+    internal void Send(ServerConnection server, bool mayJoin = false)
     {
         if (IsSent)
             return;
@@ -105,29 +108,36 @@ internal sealed class Prelude
         var input = _session.Connection.Input;
         input.CopyTo(_request = ArrayPool<byte>.Shared.Rent(input.Length));
         (_length, Taken, _isCanceled) = (input.Length, 0, false);
-        var (wanted, present) = (_session.Parameters, server.Parameters);
-        var identity = SignedIdentity.Of(_session, server);
-
-        Write(server, server.InRecovery == true ? $"BEGIN {StateQuestion.OnStandby}" : "BEGIN");
-
-        // A role may not be allowed to change the other settings, so it is reset first and set last.
-        if (present.HasRole)
-            Write(server, "RESET ROLE");
-
-        server.OwesReports = wanted.HasRole || present.HasRole;
-        present = Clean(server) ?? _session.StartupValues?.WithoutHidden(server, wanted, present) ?? present;
-        Change(server, wanted, present);
-        if (wanted[SettingNames.Role] is { } role)
-            Write(server, $"SET ROLE {Quote.Text(role)}");
-
-        if (identity is not null)
+        var (wanted, before) = (_session.Parameters, server.Parameters);
+        var resets = (server.Dirt & Dirt.Settings) != 0;
+        var changes = s_changes ??= [];
+        wanted.ListChanges(
+            resets ? server.Defaults : _session.StartupValues?.WithoutHidden(server, wanted, before) ?? before,
+            changes
+        );
+        _session.Counters.Restores += changes.Count > 0 ? 1 : 0;
+        server.OwesReports = resets || wanted.HasRole || before.HasRole;
+        foreach (var (name, _) in changes)
         {
-            identity.Write(server);
-            server.Unqueued++;
+            server.OwesReports |= server.IsReported(name);
+
+            // These count from the beginning of a transaction.
+            mayJoin &= !name.Contains("transaction_", StringComparison.OrdinalIgnoreCase);
         }
 
-        Write(server, "COMMIT");
+        var joins = mayJoin && !server.OwesReports && server.Dirt == Dirt.None;
+        if (!joins)
+            Write(server, server.InRecovery == true ? $"BEGIN {StateQuestion.OnStandby}" : "BEGIN");
+
+        WriteChanges(server, wanted, changes);
+        if (!joins)
+            Write(server, "COMMIT");
+
+        _session.Lease.Joined = joins ? before : null;
+        server.Parameters = server.OwesReports ? WithReported(server, wanted, changes) : wanted;
         server.Statements.DoubtUnnamed();
+        server.Dirt = Dirt.None;
+        changes.Clear();
     }
 
     /// <summary>Notes bytes of the request that were sent.</summary>
@@ -150,7 +160,7 @@ internal sealed class Prelude
 
             if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
                 server.Follow(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-            else if (!ServerQuery.SkipUnqueued(server, code))
+            else if (!server.SkipUnqueued(code))
                 server.Cut("unexpected answer from server");
 
             connection.Consume(length);
@@ -212,49 +222,57 @@ internal sealed class Prelude
         return true;
     }
 
-    /// <summary>Removes the server's dirt. Returns its parameters after that; null if they have not changed.</summary>
-    private static ParameterValues? Clean(ServerConnection server)
+    private void WriteChanges(
+        ServerConnection server,
+        ParameterValues wanted,
+        List<KeyValuePair<string, string?>> changes
+    )
     {
-        var dirt = server.Dirt;
-        server.Dirt = Dirt.None;
-        if ((dirt & Dirt.Sequences) != 0)
+        // A role may not be allowed to change the other settings, so it is reset first and set last.
+        if (server.OwesReports && server.Parameters.HasRole)
+            Write(server, "RESET ROLE");
+
+        if ((server.Dirt & Dirt.Sequences) != 0)
             Write(server, "DISCARD SEQUENCES");
 
-        if ((dirt & Dirt.Settings) == 0)
-            return null;
-
-        // The next client's random() must not follow from another client's setseed().
-        Write(server, "RESET ALL");
-        Write(server, $"SET seed TO {RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}");
-        server.OwesReports = true;
-        return server.Defaults;
-    }
-
-    private void Change(ServerConnection server, ParameterValues wanted, ParameterValues present)
-    {
-        var changes = s_changes ??= [];
-        wanted.ListChanges(present, changes);
-        _session.Counters.Restores += changes.Count > 0 ? 1 : 0;
-        foreach (var (name, value) in changes)
+        if ((server.Dirt & Dirt.Settings) != 0)
         {
-            if (ParameterValues.IsRole(name))
-                continue;
-
-            Write(server, SetOf(name, value));
-            server.OwesReports |= server.IsReported(name);
+            // The next client's random() must not follow from another client's setseed().
+            Write(server, "RESET ALL");
+            Write(server, $"SET seed TO {RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}");
         }
 
-        // The server tells the parameters that it reports only with the end of the request.
-        var result = wanted;
-        changes.Clear();
-        if (server.OwesReports)
-            server.Parameters.ListChanges(wanted, changes);
-
         foreach (var (name, value) in changes)
-            result = value is not null && server.IsReported(name) ? result.With(name, value) : result;
+        {
+            if (!ParameterValues.IsRole(name))
+                Write(server, SetOf(name, value));
+        }
 
-        changes.Clear();
-        server.Parameters = result;
+        if (server.OwesReports && wanted[SettingNames.Role] is { } role)
+            Write(server, $"SET ROLE {Quote.Text(role)}");
+
+        if (SignedIdentity.Of(_session, server) is { } identity)
+        {
+            identity.Write(server);
+            server.Unqueued++;
+        }
+    }
+
+    /// <summary>
+    /// The server's parameters after the prelude, with the reported ones as it has last reported them.
+    /// </summary>
+    private static ParameterValues WithReported(
+        ServerConnection server,
+        ParameterValues wanted,
+        List<KeyValuePair<string, string?>> scratch
+    )
+    {
+        scratch.Clear();
+        server.Parameters.ListChanges(wanted, scratch);
+        foreach (var (name, value) in scratch)
+            wanted = value is not null && server.IsReported(name) ? wanted.With(name, value) : wanted;
+
+        return wanted;
     }
 
     /// <summary>The statement for a change. SET costs the database a fraction of a query with set_config.</summary>

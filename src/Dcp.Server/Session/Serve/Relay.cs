@@ -17,9 +17,8 @@ internal static class Relay
         // During SUSPEND, a message that has begun is still sent to its end.
         if (server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages))
             return RelayStep.NeedInput;
-        // If the prelude fails, the database would run what follows the request's Sync. A question behind the request
-        // is answered before the next one is sent.
-        if (session.Lease is { Prelude: { IsSent: true, Taken: > 0 } } or { AskedAhead: not null })
+        // If a prelude fails or is rolled back, the next request would run with the wrong settings.
+        if (session.Lease.HoldsInput)
             return RelayStep.NeedAnswers;
 
         var before = client.Input.Length;
@@ -129,6 +128,7 @@ internal static class Relay
         var news = session.ToClient.CollectEvents();
         if (news == RelayEvents.None)
             return news;
+        session.Lease.HasFailed |= session.Lease.Joined is not null && (news & RelayEvents.Failed) != 0;
         session.FollowedState?.Heard(news);
         session.StartupValues?.Answered(server, news);
         return news;

@@ -177,6 +177,7 @@ internal static partial class Serve
             return Next.Wait;
         session.RequestedAt = session.Reactor.Now;
         session.Lease.AskedAt = session.RequestedAt;
+        session.Waiter.Parameters = session.Parameters;
         if (session.ServerPool.Rent(session.Waiter) is { } server)
             return Link(session, server);
         session.State = ClientState.Waiting;
@@ -277,6 +278,9 @@ internal static partial class Serve
     private static Next InSync(ClientSession session)
     {
         var server = session.Lease.Server!;
+        if (session.Lease.Joined is { } before)
+            session.Lease.EndJoined(before);
+
         if (session.Lease.AskedAhead is not null)
             return Next.Settle;
 
@@ -318,7 +322,8 @@ internal static partial class Serve
     {
         if (session.Statements?.Loans is { IsOpen: true } loans && !await loans.ReturnAsync())
             return false;
-        if (session.FollowedState is { MustLook: true } && !await StateQuery.RunAsync(session))
+        var mustLook = session.FollowedState is { MustLook: true } || session.Lease.AskedAhead is not null;
+        if (mustLook && !await StateQuery.RunAsync(session))
             return false;
         if (session.Lease.Server is null)
             return true;

@@ -30,6 +30,9 @@ internal sealed class StateAnswer
 
     internal List<string> Channels { get; } = [];
 
+    /// <summary>The hash of all settings; null if it was not asked for.</summary>
+    internal string? Fingerprint { get; private set; }
+
     /// <summary>The kinds of temporary objects, locks and cursors that exist.</summary>
     internal StateEffects Found { get; private set; }
 
@@ -55,6 +58,9 @@ internal sealed class StateAnswer
             case 's':
                 if (!IsNothing(name, value))
                     Settings.TryAdd(name, value);
+                break;
+            case 'h':
+                Fingerprint = value;
                 break;
             case 'p':
                 Prepared.Add(new(name, value));

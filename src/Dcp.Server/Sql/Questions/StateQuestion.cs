@@ -47,9 +47,18 @@ internal static class StateQuestion
     /// <param name="about">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, Temporary,
     /// Locks, Cursors.</param>
     /// <param name="custom">The settings to ask for by name. The database does not list custom ones.</param>
-    internal static string Of(StateEffects about, IReadOnlyList<string> custom, bool isCockroach)
+    /// <param name="hashed">If not null, only a hash of these and the custom settings is asked for.</param>
+    internal static string Of(
+        StateEffects about,
+        IReadOnlyList<string> custom,
+        bool isCockroach,
+        IReadOnlyList<string>? hashed = null
+    )
     {
         StringBuilder sql = new();
+        if (hashed is not null)
+            Add(sql, Fingerprint([.. hashed, "role", "session_authorization", .. custom]));
+
         if ((about & StateEffects.Settings) != 0)
         {
             Add(
@@ -61,7 +70,7 @@ internal static class StateQuestion
             Add(sql, Row('s', "'session_authorization'", "session_user", isCockroach));
         }
 
-        foreach (var name in custom)
+        foreach (var name in hashed is null ? custom : [])
             Add(sql, OfOne(name, isCockroach));
 
         if ((about & StateEffects.Prepares) != 0)
@@ -117,6 +126,22 @@ internal static class StateQuestion
 
     private const string LocksOnCockroach =
         "pg_catalog.pg_locks WHERE locktype='advisory' AND pid=pg_catalog.pg_backend_pid()";
+
+    /// <summary>A hash of the values of these settings. It takes a fifth of the time that pg_settings does.</summary>
+    private static string Fingerprint(string[] names)
+    {
+        // A function has at most 100 arguments.
+        var parts =
+            from chunk in names.Chunk(90)
+            let values = chunk.Select(name => $"coalesce(pg_catalog.current_setting({Quote.Text(name)},true),'')")
+            select $"pg_catalog.concat_ws('|',{string.Join(',', values)})";
+        return Row(
+            'h',
+            "''",
+            $"pg_catalog.hashtextextended(pg_catalog.concat_ws('|',{string.Join(',', parts)}),0)",
+            isCockroach: false
+        );
+    }
 
     private static string Row(char kind, string name, string value, bool isCockroach)
     {

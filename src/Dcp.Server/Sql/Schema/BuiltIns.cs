@@ -27,8 +27,8 @@ internal sealed partial class BuiltIns
     {
         foreach (var row in rows)
         {
-            if (row is [_, { } view])
-                SettingsView = uint.Parse(view, CultureInfo.InvariantCulture);
+            if (row is [_, { } view, { } settings])
+                (SettingsView, Settings) = (uint.Parse(view, CultureInfo.InvariantCulture), settings.Split(' '));
 
             if (row is not [_, { } id, { } name, { } volatility, { } marks])
                 continue;
@@ -70,6 +70,9 @@ internal sealed partial class BuiltIns
 
     /// <summary>The id of pg_settings.</summary>
     internal uint? SettingsView { get; }
+
+    /// <summary>The settings that a session can change; null if they are unknown.</summary>
+    internal string[]? Settings { get; }
 
     /// <summary>Only the keywords and <see cref="Understood"/>.</summary>
     internal static BuiltIns Least => field ??= new([]);

@@ -66,6 +66,9 @@ internal sealed class KnownNames
     /// <summary>The list to which texts add the custom settings that they name.</summary>
     internal CustomNames? Custom { get; }
 
+    /// <inheritdoc cref="BuiltIns.Settings"/>
+    internal string[]? Settings => _builtIns.Settings;
+
     internal RecentFacts Recent { get; } = new();
 
     /// <summary>Names for clients whose session is not followed: only a text's own statements count.</summary>

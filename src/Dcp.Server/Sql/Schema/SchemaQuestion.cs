@@ -93,10 +93,15 @@ internal static class SchemaQuestion
         new('e', "pg_event_trigger", "true", "0,'d',evtfoid"),
     ];
 
-    /// <summary>PostgreSQL's own functions: id, name, volatility and marks. Then the id of pg_settings.</summary>
+    /// <summary>
+    /// PostgreSQL's own functions: id, name, volatility and marks. Then the id of pg_settings, and the settings that a
+    /// session can change.
+    /// </summary>
     internal static string BuiltIns { get; } =
         $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {Marks} ELSE '' END "
-        + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid";
+        + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
+        // Only superusers may read the paths and the libraries.
+        + "FROM pg_settings WHERE context IN ('user','superuser') AND name !~ '[.]|^transaction_[dir]|_libraries$|library_path$|control_path$'";
 
     /// <summary>
     /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of

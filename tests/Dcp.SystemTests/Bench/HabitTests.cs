@@ -1,0 +1,94 @@
+using Dcp.Bench;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Bench;
+
+/// <summary>
+/// Counts the round trips and statements that the database gets for each habit of <c>dcp bench</c>. Four clients share
+/// one server, so nearly every transaction follows another client's.
+/// </summary>
+public sealed class HabitTests(PostgresFixture postgres)
+{
+    private const int Clients = 4;
+    private const int Units = 100;
+
+    /// <summary>
+    /// Each client prepares its statements or makes its settings once, and a server prepares a question.
+    /// </summary>
+    private const int AtFirst = 8 * Clients;
+
+    /// <summary>The most round trips and statements for one unit of work.</summary>
+    private static readonly Dictionary<string, (int RoundTrips, int Statements)> s_most = new()
+    {
+        ["plain"] = (1, 1),
+        ["extended"] = (1, 1),
+        ["prepared"] = (1, 1),
+        ["long-text"] = (1, 1),
+        ["procedure"] = (1, 1),
+        ["dynamic-sql"] = (1, 1),
+        ["audited-insert"] = (1, 1),
+        ["call"] = (1, 1),
+        ["do-block"] = (1, 1),
+        ["set-local"] = (4, 4),
+        // The reset needs no server.
+        ["discard-all"] = (1, 1),
+        ["asyncpg-reset"] = (1, 1),
+        ["set-and-reset"] = (1, 1),
+        // BEGIN, SET and COMMIT in front of each query. The SET itself needs a server once for each of 50 tenants.
+        ["own-name"] = (1, 4),
+        ["schema-per-tenant"] = (4, 13),
+        // One SET in front of each statement, and behind the function a question for its setting.
+        ["tenant-setting"] = (4, 8),
+        ["tenant-function"] = (2, 5),
+    };
+
+    public static TheoryData<string> Habits => [.. Habit.All.Select(habit => habit.Name)];
+
+    [Theory]
+    [MemberData(nameof(Habits))]
+    public async Task A_habit_costs_no_more_round_trips_and_statements_than_it_did(string name)
+    {
+        var habit = Habit.Find(name)!;
+        var database = await postgres.CreateDatabaseAsync();
+        await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
+        {
+            await admin.ExecuteAsync(
+                "create table pgbench_accounts(aid int primary key, abalance int); create table pgbench_branches(bid int);"
+                    + habit.Schema
+            );
+        }
+
+        await using CountingRelay relay = new(postgres.Port);
+
+        // A server that was idle is asked for a sign of life, whose answer would look like the end of a round trip.
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 1),
+            ("retry_drained", 0),
+            ("server_tls_sslmode", "disable")
+        );
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        var script = Path.Combine(pooler.Directory, "habit.sql");
+        await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
+
+        var result = await Tool.RunAsync(
+            "pgbench",
+            [
+                "-n",
+                $"-c{Clients}",
+                $"-t{Units}",
+                $"-M{habit.Mode}",
+                $"-f{script}",
+                .. Habit.Variables(scale: 1),
+                pooler.Conninfo(database, Users.Admin),
+            ]
+        );
+
+        result.EnsureSuccess();
+        var (roundTrips, statements) = relay.Take();
+        const int all = Clients * Units;
+        Assert.InRange(roundTrips, all, (s_most[name].RoundTrips * all) + AtFirst);
+        Assert.InRange(statements, all, (s_most[name].Statements * all) + (4 * AtFirst));
+    }
+}

@@ -1,0 +1,114 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.SystemTests.Support;
+
+/// <summary>
+/// Stands between a pooler and its database, and counts what the pooler sends: statements, and round trips. A round
+/// trip begins when the pooler sends something after an answer. Readings of the catalogue do not count.
+/// </summary>
+public sealed class CountingRelay : IAsyncDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource _end = new();
+    private readonly Task _accepting;
+    private int _roundTrips;
+    private int _statements;
+
+    public CountingRelay(int databasePort)
+    {
+        _listener.Start();
+        _accepting = AcceptAsync(databasePort);
+    }
+
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>Returns the counts since the last call.</summary>
+    public (int RoundTrips, int Statements) Take() =>
+        (Interlocked.Exchange(ref _roundTrips, 0), Interlocked.Exchange(ref _statements, 0));
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _accepting;
+        _listener.Dispose();
+        _end.Dispose();
+    }
+
+    private async Task AcceptAsync(int databasePort)
+    {
+        List<Task> links = [];
+        try
+        {
+            while (true)
+                links.Add(LinkAsync(await _listener.AcceptTcpClientAsync(_end.Token), databasePort));
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAll(links);
+        }
+    }
+
+    private async Task LinkAsync(TcpClient pooler, int databasePort)
+    {
+        using var front = pooler;
+        using TcpClient back = new() { NoDelay = true };
+        front.NoDelay = true;
+        await back.ConnectAsync(IPAddress.Loopback, databasePort, _end.Token);
+        var isAnswered = 0;
+        await Task.WhenAny(
+            SendAsync(front.GetStream(), back.GetStream()),
+            AnswerAsync(back.GetStream(), front.GetStream())
+        );
+
+        async Task AnswerAsync(Stream from, Stream to)
+        {
+            var buffer = new byte[64 * 1024];
+            while (await from.ReadAsync(buffer, _end.Token) is > 0 and var length)
+            {
+                Volatile.Write(ref isAnswered, 1);
+                await to.WriteAsync(buffer.AsMemory(0, length), _end.Token);
+            }
+        }
+
+        async Task SendAsync(Stream from, Stream to)
+        {
+            var buffer = new byte[1024 * 1024];
+            var (filled, isLoggedIn) = (0, false);
+            while (await from.ReadAsync(buffer.AsMemory(filled), _end.Token) is > 0 and var length)
+            {
+                var isNew = Interlocked.Exchange(ref isAnswered, 0) == 1;
+                var part = buffer.AsMemory(filled, length).ToArray();
+                if (isNew && !IsOfCatalogue(part))
+                    Interlocked.Increment(ref _roundTrips);
+
+                // The startup packet has no type, and is all that is sent before its answer.
+                filled = isLoggedIn ? Count(buffer.AsSpan(0, filled + length)) : 0;
+                isLoggedIn = true;
+                await to.WriteAsync(part, _end.Token);
+            }
+        }
+    }
+
+    private static bool IsOfCatalogue(ReadOnlySpan<byte> bytes) =>
+        bytes.IndexOf("SET LOCAL search_path=pg_catalog"u8) >= 0;
+
+    /// <summary>Counts the whole messages, and moves the rest to the front. Returns its length.</summary>
+    private int Count(Span<byte> bytes)
+    {
+        var rest = bytes;
+        while (
+            rest.Length > 4 && BinaryPrimitives.ReadInt32BigEndian(rest[1..]) + 1 is var length && length <= rest.Length
+        )
+        {
+            if (rest[0] is (byte)'Q' or (byte)'E' && !IsOfCatalogue(rest[..length]))
+                Interlocked.Increment(ref _statements);
+
+            rest = rest[length..];
+        }
+
+        rest.CopyTo(bytes);
+        return rest.Length;
+    }
+}
