@@ -15,13 +15,18 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
     private const int LongestMessage = 16 * 1024;
 
     private readonly ConsoleStats _stats = new(control);
+    private readonly ExpensiveState _expensiveState = new(control);
     private int _clients;
 
     /// <summary>The number of console sessions. Any thread.</summary>
     internal int Clients => Volatile.Read(ref _clients);
 
-    /// <summary>Keeps the statistics' history. Called a few times a second, by one thread.</summary>
-    internal void Care() => _stats.Care();
+    /// <summary>Keeps the history and reports high costs. Called a few times a second, by one thread.</summary>
+    internal void Care()
+    {
+        _stats.Care();
+        _expensiveState.Care();
+    }
 
     public async Task RunAsync(ClientSession session)
     {

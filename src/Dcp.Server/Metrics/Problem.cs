@@ -37,4 +37,7 @@ internal enum ProblemKind
 
     /// <summary>A password_command fails: there is no password for new server connections.</summary>
     Password,
+
+    /// <summary>A large share of a busy pool's transactions cause a question or a cleaning.</summary>
+    State,
 }

@@ -48,6 +48,8 @@ public sealed class ShowColumnsTests
         "STATEMENTS",
         "database user calls:q total_ms:n mean_ms:n max_ms:n wait_ms:n database_ms:n send_ms:n rows:q errors:q statement"
     )]
+    [InlineData("STATE_COSTS", "database user transactions:q questions:q cleanings:q restores:q own_answers:q")]
+    [InlineData("STATE_CAUSES", "database user questions:q cleanings:q statement reason")]
     [InlineData("BUDGET", "budget node total:i guaranteed:i held:i limit:i used:i demand:i state")]
     [InlineData("PEERS", "peer_id:i host port:i pool_size:i")]
     [InlineData(

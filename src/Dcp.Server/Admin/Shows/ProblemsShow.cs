@@ -4,8 +4,8 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class ProblemsShow()
     : Show(
         "PROBLEMS",
-        "kind = log, listen, dns, database, files, hosts or config",
-        "subject = the file, address, name or database",
+        "kind = log, listen, dns, database, files, hosts, config, password or state",
+        "subject = the file, address, name, database or pool",
         "since = when it began",
         "until = when it was over; NULL: it lasts",
         "count:q = how often it has happened; of the log, how many lines are lost",

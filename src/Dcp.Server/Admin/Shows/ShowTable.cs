@@ -26,6 +26,8 @@ internal static class ShowTable
         new ReadsShow(),
         new LatenciesShow(),
         new StatementsShow(),
+        new StateCostsShow(),
+        new StateCausesShow(),
         new HistogramsShow(),
         new ClosesShow(),
         new SocketsShow("SOCKETS", onlyActive: false),

@@ -1,0 +1,131 @@
+using Dcp.Server.Admin;
+using Dcp.Server.Metrics;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Admin;
+
+/// <summary>The cost of session state on the console, and the problem that a high cost causes.</summary>
+public sealed class StateCostTests
+{
+    private static readonly Cause s_job = new(KnownShape.Of("select add_job(1)"u8), "calls add_job, which runs LISTEN");
+    private static readonly Cause s_tenant = new(KnownShape.Of("select enter(1)"u8), "calls enter, which sets app.id");
+
+    [Fact]
+    public async Task The_counters_of_a_pool_are_summed_over_reactors()
+    {
+        await using var pooling = await Pooling.StartAsync(reactors: 2);
+        foreach (var counters in PoolOf(pooling).CountersByReactor)
+        {
+            (counters.Transactions, counters.StateQuestions, counters.Cleanings) = (50, 1, 2);
+            (counters.Restores, counters.OwnAnswers) = (3, 4);
+        }
+
+        Assert.Equal(["app|app|100|2|4|6|8"], Rows(pooling, "STATE_COSTS"));
+    }
+
+    [Fact]
+    public async Task The_most_expensive_statement_comes_first_and_control_characters_are_replaced()
+    {
+        await using var pooling = await Pooling.StartAsync();
+        var pool = PoolOf(pooling);
+        Pass(pooling, pool, 10, 1, s_job with { Why = "calls \u001b[2J\nf" });
+        Pass(pooling, pool, 10, 3, s_tenant);
+
+        Assert.Equal(
+            [
+                "app|app|3|3|select enter(?)|calls enter, which sets app.id",
+                "app|app|1|1|select add_job(?)|calls \ufffd[2J\ufffdf",
+            ],
+            Rows(pooling, "STATE_CAUSES")
+        );
+    }
+
+    [Fact]
+    public async Task The_problem_names_the_statement_that_costs_most_now_and_ends_with_the_cost()
+    {
+        await using var pooling = await Pooling.StartAsync();
+        var pool = PoolOf(pooling);
+        var problems = pooling.Pooler.Log.Problems;
+
+        Pass(pooling, pool, 10_000, 9_000, s_job);
+        Pass(pooling, pool, 10_000, 9_000, s_job);
+        Assert.Equal(
+            "app/app: session state is expensive: 90 % of transactions cause a question or a cleaning. "
+                + "The top statement, \"select add_job(?)\", calls add_job, which runs LISTEN. "
+                + "If a function leaves nothing in the session, add it to harmless_functions.",
+            Assert.Single(problems.All).Text
+        );
+
+        // This share is too small to begin a problem, but large enough to keep one.
+        Pass(pooling, pool, 1_000, 200, s_tenant);
+        var problem = Assert.Single(problems.All);
+        Assert.Equal(
+            (ProblemKind.State, "app/app", 1, null),
+            (problem.Kind, problem.Subject, problem.Count, problem.Until)
+        );
+        Assert.Contains("which sets app.id. Use SET LOCAL", problem.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("harmless_functions", problem.Text, StringComparison.Ordinal);
+
+        Pass(pooling, pool, 1_000, 10, s_tenant);
+        Assert.NotNull(Assert.Single(problems.All).Until);
+    }
+
+    [Theory]
+    [InlineData(10_000, 0, 0)]
+    [InlineData(10_000, 2_000, 2_000)]
+    [InlineData(50, 50, 50)]
+    [InlineData(10_000, 10_000, 0)]
+    public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_no_problem(int all, int first, int second)
+    {
+        await using var pooling = await Pooling.StartAsync();
+        var pool = PoolOf(pooling);
+
+        foreach (var costly in (int[])[first, second, first, second])
+            Pass(pooling, pool, all, costly, s_job);
+
+        Assert.Empty(pooling.Pooler.Log.Problems.All);
+    }
+
+    [Fact]
+    public async Task The_problem_ends_when_its_pool_is_removed()
+    {
+        await using var pooling = await Pooling.StartAsync();
+        var pool = PoolOf(pooling);
+        Pass(pooling, pool, 1_000, 1_000, s_job);
+        Pass(pooling, pool, 1_000, 1_000, s_job);
+
+        pooling.Pooler.Host.Pools.RemovePools(pool.Database);
+        pooling.Transport.Advance(ExpensiveState.Period);
+
+        Assert.NotNull(Assert.Single(pooling.Pooler.Log.Problems.All).Until);
+    }
+
+    /// <summary>A pool with a client. The clock is in the middle of a period.</summary>
+    private static Pool PoolOf(Pooling pooling)
+    {
+        pooling.Connect("a", "app");
+        pooling.Transport.Advance(ExpensiveState.Period / 2);
+        return Assert.Single(pooling.Pooler.Host.Pools.All);
+    }
+
+    /// <summary>Lets a period pass, in which some transactions cause a question and a cleaning each.</summary>
+    private static void Pass(Pooling pooling, Pool pool, int transactions, int costly, Cause cause)
+    {
+        var counters = pool.CountersByReactor[0];
+        counters.Transactions += transactions;
+        counters.StateQuestions += costly;
+        counters.Cleanings += costly;
+        var cost = pool.Database.StateCosts.Of(pool.User.Name, cause);
+        for (var i = 0; i < costly; i++)
+        {
+            cost.Asked();
+            cost.Cleaned();
+        }
+
+        pooling.Transport.Advance(ExpensiveState.Period);
+    }
+
+    private static string[] Rows(Pooling pooling, string show) =>
+        [.. pooling.Connect("watcher").Query($"SHOW {show}").Rows.Select(row => string.Join('|', row))];
+}
