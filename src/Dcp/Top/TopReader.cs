@@ -28,6 +28,8 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
         "PROBLEMS",
         "HISTOGRAMS",
         "STATEMENTS",
+        "STATE_COSTS",
+        "STATE_CAUSES",
     ];
     private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(10);
 

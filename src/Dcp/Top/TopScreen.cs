@@ -9,12 +9,15 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
 {
     private const string Console = "pgbouncer";
     private const int MostProblems = 3;
+    private const int MostWrappedLines = 5;
     private const int MostStatements = 8;
 
     private readonly IReadOnlyDictionary<(string, string, string), TopLatencies> _latencies = TopLatencies.Between(
         before,
         now
     );
+
+    private readonly TopStateCosts _stateCosts = new(before, now, seconds);
 
     /// <summary>The lines about the whole process, which are always visible.</summary>
     /// <param name="clock">The time of these figures.</param>
@@ -56,11 +59,21 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             yield return [rates];
         }
 
-        var problems = now["PROBLEMS"].Where(problem => problem.Text("until").Length == 0).ToList();
+        // Expensive session state comes last, so that it does not hide an outage.
+        var problems = now["PROBLEMS"]
+            .Where(problem => problem.Text("until").Length == 0)
+            .OrderBy(IsAboutState)
+            .ToList();
         foreach (var line in new TopReach(now["TARGETS"], problems).Lines())
             yield return line;
         foreach (var problem in problems.Take(MostProblems))
-            yield return [new(Name(problem.Text("text")), TopShade.Bad)];
+        {
+            // Its advice is at the end of a long text. Only the first one is wrapped, to leave room for the tables.
+            var text = Name(problem.Text("text"));
+            foreach (var line in problem == problems.Find(IsAboutState) ? Wrap(text, width) : [text])
+                yield return [new(line, IsAboutState(problem) ? TopShade.Warning : TopShade.Bad)];
+        }
+
         if (problems.Count > MostProblems)
             yield return [new($"{problems.Count - MostProblems} more: SHOW PROBLEMS", TopShade.Bad)];
     }
@@ -68,10 +81,37 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
     /// <summary>The tables, which may be longer than the screen.</summary>
     /// <param name="filter">Only show rows with this text; empty for all.</param>
     internal IEnumerable<TopCell[]> Body(int width, TopOrder order = TopOrder.Waiting, string filter = "") =>
-        new[] { PoolTable(order), LatencyTable(), StatementTable(), FrontendTable(), TargetTable(), NodeTable() }
+        new[]
+        {
+            PoolTable(order),
+            LatencyTable(),
+            _stateCosts.PoolTable(),
+            _stateCosts.CauseTable(),
+            StatementTable(),
+            FrontendTable(),
+            TargetTable(),
+            NodeTable(),
+        }
             .Select(table => table.Lines(width, filter).ToList())
             .Where(lines => lines.Count > 0)
             .SelectMany(lines => lines.Prepend([]));
+
+    private static bool IsAboutState(TopRow problem) => problem.Text("kind") == "state";
+
+    /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
+    private static IEnumerable<string> Wrap(string text, int width)
+    {
+        for (var lines = 1; lines < MostWrappedLines && text.Length > width; lines++)
+        {
+            var end = text.LastIndexOf(' ', Math.Max(0, width));
+            if (end <= 0)
+                break;
+            yield return text[..end];
+            text = text[(end + 1)..];
+        }
+
+        yield return text;
+    }
 
     private IEnumerable<TopRow> Pools() => now["POOLS"].Where(pool => pool.Text("database") != Console);
 

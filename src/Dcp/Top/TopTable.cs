@@ -24,10 +24,14 @@ internal sealed class TopTable(params TopColumn[] columns)
     private const int Readable = 24;
 
     private readonly List<TopCell[]> _rows = [];
+    private readonly Dictionary<TopCell[], TopCell> _details = [];
 
     internal int Count => _rows.Count;
 
     internal void Add(params TopCell[] row) => _rows.Add(row);
+
+    /// <summary>Adds a line below the last row, which may use the whole width.</summary>
+    internal void AddDetail(TopCell detail) => _details[_rows[^1]] = detail;
 
     /// <summary>
     /// The headings, followed by the rows. If a line is too long for the screen, columns are removed, and then the
@@ -38,6 +42,10 @@ internal sealed class TopTable(params TopColumn[] columns)
     {
         var rows = _rows.FindAll(row =>
             Array.Exists(row, cell => cell.Text.Contains(filter, StringComparison.OrdinalIgnoreCase))
+            || (
+                _details.TryGetValue(row, out var detail)
+                && detail.Text.Contains(filter, StringComparison.OrdinalIgnoreCase)
+            )
         );
         if (rows.Count == 0)
             yield break;
@@ -51,7 +59,11 @@ internal sealed class TopTable(params TopColumn[] columns)
             widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(one => (long)one + Gap));
         yield return Line([.. shown.Select(i => new TopCell(columns[i].Heading, TopShade.Heading))], shown, widths);
         foreach (var row in rows)
+        {
             yield return Line([.. shown.Select(i => row[i])], shown, widths);
+            if (_details.TryGetValue(row, out var detail))
+                yield return [detail with { Text = CutEnd(detail.Text, Math.Max(1, width)) }];
+        }
     }
 
     /// <summary>The indices of the columns that fit.</summary>

@@ -82,6 +82,47 @@ public sealed class TopScreenTests
     }
 
     [Fact]
+    public void The_cost_of_session_state_is_shown_only_while_it_grows()
+    {
+        const string costs = "database,user,transactions,questions,cleanings,restores,own_answers";
+        const string causes = "database,user,questions,cleanings,statement,reason";
+        var before = Reading(
+            ("STATE_COSTS", costs, ["app,u,100,100,100,0,0", "calm,u,0,9,9,0,0"]),
+            ("STATE_CAUSES", causes, ["app,u,100,100,select old(),calls old"])
+        );
+        var now = Reading(
+            ("STATE_COSTS", costs, ["app,u,200,180,160,4,2", "calm,u,500,9,9,0,0"]),
+            ("STATE_CAUSES", causes, ["app,u,100,100,select old(),calls old", "app,u,80,60,select f(),calls \u001bf"])
+        );
+        var screen = Text(new TopScreen(before, now, 2));
+
+        Assert.Matches(@"\nSESSION STATE .*\napp/u +40 +30 +2 +1\n\n", screen);
+        Assert.Matches(@"\nCAUSED IN .*\napp/u +40 +30 +select f\(\)\n  calls \ufffdf\n$", screen);
+        Assert.DoesNotMatch("SESSION STATE|CAUSED IN", Text(new TopScreen(now, now, 2)));
+    }
+
+    [Fact]
+    public void Expensive_session_state_follows_other_problems_and_its_advice_fits_a_narrow_screen() =>
+        Assert.Contains(
+            "\ndisk full\nsession state is\nexpensive. Use SET\nLOCAL.\n",
+            Text(
+                new TopScreen(
+                    null,
+                    Reading(
+                        (
+                            "PROBLEMS",
+                            "kind,until,text",
+                            ["state,,session state is expensive. Use SET LOCAL.", "log,,disk full"]
+                        )
+                    ),
+                    0
+                ),
+                20
+            ),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void Of_one_reading_no_rate_is_known() =>
         Assert.Matches(
             @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +transaction",
