@@ -34,6 +34,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     private readonly History _history;
     private readonly PoolClients _clients;
     private readonly StatementsWriter _statements;
+    private readonly StateCausesWriter _stateCauses;
     private readonly FactsWriter _facts;
     private readonly LoginPages _logins;
     private readonly ActionPages _actions;
@@ -49,6 +50,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _history = new History(control, clock);
         _clients = new PoolClients(control.Host);
         _statements = new StatementsWriter(control.Host);
+        _stateCauses = new StateCausesWriter(control.Host, clock);
         _facts = new FactsWriter(control);
         _logins = new LoginPages(_access, control);
         _actions = new ActionPages(control);
@@ -131,6 +133,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
             "/api/history" => (request, _) => Reply.BytesAsync(request, Reply.Json, _history.Write()),
             "/api/clients" => (request, _) => _clients.AnswerAsync(request),
             "/api/statements" => (request, _) => _statements.AnswerAsync(request),
+            "/api/state-causes" => (request, _) => Reply.BytesAsync(request, Reply.Json, _stateCauses.Write()),
             "/api/facts" => (request, _) => Reply.BytesAsync(request, Reply.Json, _facts.Write()),
             "/api/me" => LoginPages.MeAsync,
             _ when path.EndsWith(";csv", StringComparison.Ordinal) => (request, _) =>

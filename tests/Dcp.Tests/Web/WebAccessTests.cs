@@ -13,6 +13,7 @@ public sealed class WebAccessTests
     [InlineData("/api/status")]
     [InlineData("/api/events")]
     [InlineData("/api/statements")]
+    [InlineData("/api/state-causes")]
     [InlineData("/api/me")]
     public async Task Strangers_get_no_data(string path)
     {

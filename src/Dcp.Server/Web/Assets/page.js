@@ -4,6 +4,7 @@ import { LiveTable, element, number, setText } from './tables.js';
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
 import { actions, forgetQuestion, post, useIdentity } from './actions.js';
 import { ClientList } from './clients.js';
+import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
 import { ProblemList, knowledgeOf, problemsOf } from './problems.js';
 import { reachOf } from './reach.js';
 import { drawStatements, statementTable } from './statements.js';
@@ -117,6 +118,8 @@ function build() {
     { title: 'state', text: (b) => b.state, className: (b) => (b.state === 'shared' ? 'good' : 'warn') },
   ], (b) => `${b.budget}\n${b.node}`, '');
   tables.statements = statementTable($('statements'));
+  tables.costs = costTable($('costs'), rateOf);
+  tables.causes = causeTable($('causes'));
   tables.closes.sortBy(2);
   $('global-actions').hidden = !isOperator();
 }
@@ -141,6 +144,17 @@ function showCluster(cluster) {
   for (const node of cluster.nodes) node.holds = cluster.addresses.filter((address) => address.node === node.name).map((address) => address.address).join(', ');
   for (const name of ['addresses', 'nodes', 'budgets']) tables[name].update(cluster[name]);
   $('budgets').hidden = cluster.budgets.length === 0;
+}
+
+/** The section is hidden while session state costs nothing and no statement has caused a cost. */
+function showCosts(state) {
+  const before = new Map(states[0].pools.map((pool) => [pool.rowKey, pool]));
+  const pools = state.pools.filter((pool) => hasCost(pool, before.get(pool.rowKey)));
+  const cost = new Map(pools.map((pool) => [pool, rateOf(pool, 'questions') + rateOf(pool, 'cleanings')]));
+  tables.costs.update(pools.sort((a, b) => cost.get(b) - cost.get(a)));
+  $('causes').hidden = tables.causes.rows.size === 0;
+  $('costs-section').hidden = pools.length === 0 && $('causes').hidden;
+  contentsEntry('costs', 'Session state', $('costs-section').hidden ? null : undefined);
 }
 
 /** A pool's name is a link to its clients. */
@@ -339,6 +353,7 @@ function show(state) {
   contentsEntry('pools', 'Pools', state.pools.length);
   contentsEntry('latency', 'Latency');
   contentsEntry('statements', 'Statements');
+  showCosts(state);
   $('frontends-section').hidden = state.frontends.length === 0;
   contentsEntry('frontends', 'Frontends', state.frontends.length || null);
   contentsEntry('targets', 'Targets', state.targets.length);
@@ -352,6 +367,7 @@ function show(state) {
   if (isFirst) {
     drawHour();
     drawFacts();
+    drawCauses(tables.causes);
     drawStatements(tables.statements, $('statements-hint'));
   }
   setText($('footer'), `${state.version} · ${state.transport}, ${state.reactors} event loop${state.reactors === 1 ? '' : 's'} · metrics at /metrics`);
@@ -439,7 +455,7 @@ function welcome(identity) {
   $('logout').hidden = !me.csrf;
   setText($('who'), me.name ? `${me.name}, ${me.role}` : 'Read-only. To allow actions, add a user to [web].');
   if (!tables || roleChanged) {
-    for (const id of ['pools', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'closes']) $(id).replaceChildren();
+    for (const id of ['pools', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'closes']) $(id).replaceChildren();
     build();
     filter();
   }
@@ -485,5 +501,6 @@ $('latency-pool').onchange = () => drawLatency(last());
 setInterval(lookAtAge, 1000);
 setInterval(drawHour, 10000);
 setInterval(() => $('live').hidden || drawStatements(tables.statements, $('statements-hint')), 10000);
+setInterval(() => $('live').hidden || drawCauses(tables.causes), 5000);
 setInterval(drawFacts, 3000);
 begin();

@@ -107,7 +107,10 @@ function ofCluster(cluster) {
 /** The content of SHOW PROBLEMS, without databases that already have a line with a link to their hosts. */
 function ofHost(state) {
   const hasLine = (text) => state.reach.some((owner) => owner.kind === 'database' && owner.why && text.startsWith(`database "${owner.name}" is not reachable`));
-  return state.problems.filter((text) => !hasLine(text)).map((text) => bad(text));
+  return state.problems.filter((text) => !hasLine(text)).map((text) => {
+    const pool = state.pools.find((other) => text.startsWith(`${other.database}/${other.user}: session state is expensive`));
+    return pool ? warn(text, ['costs', pool.rowKey]) : bad(text);
+  });
 }
 
 /** All problems, the worst first. Rows have their keys as rowKey. */

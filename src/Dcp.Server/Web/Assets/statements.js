@@ -7,7 +7,7 @@ const time = (ms) => duration(ms / 1000);
 const share = (part, whole) => (whole > 0 ? `${Math.round((part * 100) / whole)} %` : '');
 
 /** A long text shows its first lines until it is clicked. */
-function showText(cell, statement) {
+export function showText(cell, statement) {
   if (!cell.firstChild) {
     const button = element('button', { type: 'button', className: 'link statement', title: 'Show the whole text' });
     button.setAttribute('aria-expanded', false);

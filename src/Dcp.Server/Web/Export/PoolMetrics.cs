@@ -143,6 +143,30 @@ internal static class PoolMetrics
             p => p.Sum.Reruns
         ),
         new(
+            "dcp.pool.state.questions",
+            "{question}",
+            Counter,
+            "Times that dcp asked a server for its session's state.",
+            p => p.Sum.StateQuestions
+        ),
+        new(
+            "dcp.pool.state.cleanings",
+            "{cleaning}",
+            Counter,
+            "Times that a server needed cleaning before the next client.",
+            p => p.Sum.Cleanings
+        ),
+        new("dcp.pool.state.restores", "{restore}", Counter, "Times that dcp gave a server its client's settings.", p =>
+            p.Sum.Restores
+        ),
+        new(
+            "dcp.pool.state.own_answers",
+            "{request}",
+            Counter,
+            "Resets and SETs that dcp answered without a server.",
+            p => p.Sum.OwnAnswers
+        ),
+        new(
             "dcp.pool.listen.notifications",
             "{notification}",
             Counter,

@@ -83,6 +83,10 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteNumber("queries", sum.Queries);
         json.WriteNumber("received", sum.Received);
         json.WriteNumber("sent", sum.Sent);
+        json.WriteNumber("questions", sum.StateQuestions);
+        json.WriteNumber("cleanings", sum.Cleanings);
+        json.WriteNumber("restores", sum.Restores);
+        json.WriteNumber("ownAnswers", sum.OwnAnswers);
         json.WriteStartObject("latency");
         foreach (var kind in Latencies.Kinds)
             WriteLatency(json, kind, pool.LatenciesOf(kind));

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text.Json;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Web;
+
+/// <summary>The operator sees that each call of a function with dynamic SQL costs a question and a cleaning.</summary>
+public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser) : IClassFixture<PageBrowser>
+{
+    private const string Function = "\"<img src=x>\"";
+    private const string Call = $"select {Function}('select 1')";
+    private const string Reason = "calls <img src=x>, which runs EXECUTE with a text that dcp cannot foresee";
+
+    private readonly int _port = Ports.Free();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_console_the_metrics_and_the_page_name_the_statement_and_its_reason()
+    {
+        await using var pooler = await StartAsync();
+        await using var client = await pooler.ConnectAsync("app", Users.Admin);
+        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(2));
+        var problems = "";
+        while (!problems.Contains(Reason, StringComparison.Ordinal))
+        {
+            patience.Token.ThrowIfCancellationRequested();
+            for (var i = 0; i < 200; i++)
+                await client.ExecuteAsync(Call);
+            problems = (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output;
+        }
+
+        Assert.StartsWith($"state|app/{Users.Admin}|", problems, StringComparison.Ordinal);
+        Assert.Contains("harmless_functions", problems, StringComparison.Ordinal);
+
+        // dcp counts after it has answered. The next statement waits for that.
+        await client.ExecuteAsync("select 1");
+        var before = await CostsAsync(pooler);
+        for (var i = 0; i < 10; i++)
+            await client.ExecuteAsync(Call);
+        await client.ExecuteAsync("select 1");
+        var (questions, cleanings) = await CostsAsync(pooler);
+        Assert.Equal((before.Questions + 10, before.Cleanings + 10), (questions, cleanings));
+        Assert.Contains(
+            $"|select {Function}(?)|{Reason}\n",
+            (await pooler.ConsoleAsync("SHOW STATE_CAUSES")).Output,
+            StringComparison.Ordinal
+        );
+
+        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}") };
+        var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Cancellation);
+        Assert.Matches($@"\ndcp_pool_state_questions_total\{{[^}}]*\}} {questions}\n", metrics);
+        Assert.Matches($@"\ndcp_pool_state_cleanings_total\{{[^}}]*\}} {cleanings}\n", metrics);
+        Assert.DoesNotContain("<img", metrics, StringComparison.Ordinal);
+        using var status = JsonDocument.Parse(
+            await http.GetStringAsync(new Uri("/api/status", UriKind.Relative), Cancellation)
+        );
+        Assert.Equal(questions, status.RootElement.GetProperty("pools")[0].GetProperty("questions").GetInt64());
+
+        var page = await browser.OpenAsync();
+        await page.GoToAsync(http.BaseAddress.ToString());
+        await page.WaitForFunctionAsync(
+            $"() => document.querySelector('#causes').innerText.includes('{Reason}')",
+            PageBrowser.Patience
+        );
+        Assert.Equal(0, await page.EvaluateExpressionAsync<int>("document.images.length"));
+        await page.BrowserContext.CloseAsync();
+    }
+
+    private async Task<PoolerProcess> StartAsync()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using (var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin))
+            await direct.ExecuteAsync(
+                $"create function {Function}(q text) returns void language plpgsql as 'begin execute q; end'"
+            );
+        PoolerConfig config = new() { More = $"[web]\nlisten = 127.0.0.1:{_port}" };
+        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
+        config.Settings["pool_mode"] = "transaction";
+        var pooler = await DcpProcess.StartAsync(config);
+        await pooler.WaitForLogAsync("(web)");
+        return pooler;
+    }
+
+    private static async Task<(long Questions, long Cleanings)> CostsAsync(PoolerProcess pooler)
+    {
+        var row = (await pooler.ConsoleAsync("SHOW STATE_COSTS")).Output.Trim().Split('|');
+        return (long.Parse(row[3], CultureInfo.InvariantCulture), long.Parse(row[4], CultureInfo.InvariantCulture));
+    }
+}
