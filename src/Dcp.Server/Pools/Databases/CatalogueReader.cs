@@ -128,7 +128,7 @@ internal sealed class CatalogueReader
 
         SchemaQuestion.Part[] shrunk =
         [
-            .. from one in parts where _rows.CountOf(one.Part.Kind) > one.All select one.Part,
+            .. from one in parts where HasShrunk(one.Part, one.All, one.Changed) select one.Part,
         ];
         if (shrunk.Length == 0)
             return (changed.Length > 0, null);
@@ -139,6 +139,13 @@ internal sealed class CatalogueReader
 
         return (true, ids.Error);
     }
+
+    /// <summary>
+    /// Rows of this part are gone. While a large part changes, that is put off: its new rows were counted before they
+    /// were fetched, and a row too many only adds doubt.
+    /// </summary>
+    private bool HasShrunk(SchemaQuestion.Part part, int all, int changed) =>
+        _rows.CountOf(part.Kind) - all > (changed > 0 && all > Few ? Few : 0);
 
     /// <summary>If the catalogue may not be read, any name may have any effect. A lost server says nothing.</summary>
     private Catalogue? Refused(ServerConnection server, ErrorFields? error, Declarations declarations)

@@ -71,10 +71,8 @@ internal partial struct ClientRelay
         step = RelayStep.NeedInput;
         var afterName = body[head.NameEnd..];
         sent = Forward(input[sent..at], server, at);
-        if (
-            type == FrontendCode.Parse
-            && statements.RefusalOf(server, afterName, gears!.InFront(whole ? afterName : default)) is { } refusal
-        )
+        var facts = type == FrontendCode.Parse ? gears!.InFront(whole ? afterName : default) : default;
+        if (type == FrontendCode.Parse && statements.RefusalOf(server, afterName, facts) is { } refusal)
         {
             RefusedRequest.SendParse(server, refusal);
             return PassOver(rest, whole, length, ref sent, ref at);

@@ -184,8 +184,7 @@ internal static class OwnAnswer
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
         var counters = session.Counters;
         counters.OwnAnswers++;
-        counters.Queries++;
-        counters.Transactions++;
+
         counters.Received += length;
         counters.Sent += client.Unsent - before;
         session.RequestedAt = session.Reactor.Now;

@@ -195,7 +195,10 @@ internal sealed class SchemaGraph
         if (effect.Does is null)
             return effect;
 
-        var name = _names.GetValueOrDefault(NameKey.For(key, NameUse.Call), "a new object");
+        var name = _names.GetValueOrDefault(
+            NameKey.For(key, NameUse.Call),
+            NameKey.UseOf(key) == NameUse.Call ? "a new function" : "a table"
+        );
         return effect.By(
             NameKey.For(key, NameUse.Call) == NameKey.AnyTable ? "runs dynamic SQL on any table"
             : key == NameKey.Everything ? "may use an operator, a cast or a domain"
