@@ -58,7 +58,12 @@ internal sealed class CheckSession : IDisposable
     /// <summary>Runs a query. Returns its rows, or the error.</summary>
     internal async Task<(IReadOnlyList<string?[]> Rows, CheckResult? Failure)> AskAsync(string sql)
     {
-        FrontendMessages.WriteQuery(_line.Connection, sql);
+        // A standby refuses every query of a role whose transactions are serializable by default.
+        var isStandby = Parameters.Contains(new(TargetRole.Recovery, "on"));
+        FrontendMessages.WriteQuery(
+            _line.Connection,
+            isStandby ? $"SET TRANSACTION ISOLATION LEVEL READ COMMITTED;{sql}" : sql
+        );
         _line.Connection.Flush();
         List<string?[]> rows = [];
         CheckResult? failure = null;

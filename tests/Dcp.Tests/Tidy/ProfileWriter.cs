@@ -48,7 +48,8 @@ internal static class ProfileWriter
         var all = Define(module, "AssemblyDictionary");
         foreach (var (place, counted) in Read(counts).Index())
         {
-            if (counted.Find(known) is not { } method)
+            // The runtime cannot write the token of a constructor.
+            if (counted.Find(known) is not MethodInfo method)
                 continue;
             var one = Define(module, $"Method{place}");
             counted.Emit(one.GetILGenerator(), method);
@@ -117,12 +118,9 @@ internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<Counte
     }
 
     /// <summary>Writes the counts in the form that the compiler reads.</summary>
-    public void Emit(ILGenerator code, MethodBase method)
+    public void Emit(ILGenerator code, MethodInfo method)
     {
-        if (method is ConstructorInfo constructor)
-            code.Emit(OpCodes.Ldtoken, constructor);
-        else
-            code.Emit(OpCodes.Ldtoken, (MethodInfo)method);
+        code.Emit(OpCodes.Ldtoken, method);
         code.Emit(OpCodes.Ldstr, "InstrumentationDataStart");
         foreach (var branch in Branches)
         {

@@ -142,10 +142,7 @@ internal sealed partial class ScriptedBackend
     private void Describe(ScriptedStatement statement) =>
         BackendMessages.WriteRowDescription(_connection, [.. statement.Columns.Select(FieldDescription.Text)]);
 
-    private bool Row(string value) =>
-        Rows([
-            [value],
-        ]);
+    private bool Row(string value) => Rows(new[] { new[] { value } });
 
     private bool Rows(IEnumerable<string?[]> rows)
     {
