@@ -40,4 +40,7 @@ internal enum ProblemKind
 
     /// <summary>A large share of a busy pool's transactions cause a question or a cleaning.</summary>
     State,
+
+    /// <summary>A server that counted as clean had state of a client.</summary>
+    Audit,
 }

@@ -58,6 +58,12 @@ internal sealed partial class Pool
 
     internal Counters[] CountersByReactor { get; }
 
+    /// <summary>Any thread.</summary>
+    internal Listings Listings => field ??= new();
+
+    /// <summary>The time from which the next clean server is audited (timestamp). Any thread.</summary>
+    internal long AuditAt { get; set; }
+
     /// <summary>This node's part of a pool size that all nodes share (scope=cluster); otherwise unlimited.</summary>
     internal Budget Share { get; } = new(0);
 
@@ -80,6 +86,9 @@ internal sealed partial class Pool
 
     /// <summary>Servers are reset after every transaction. Another copy.</summary>
     internal bool IsAlwaysReset { get; private set; }
+
+    /// <summary>Servers are cleaned between any two clients. Another copy.</summary>
+    internal bool IsAlwaysCleaned { get; private set; }
 
     /// <summary>The pool's limits are for all nodes together. Another copy.</summary>
     internal bool SharesLimits { get; private set; }
@@ -309,6 +318,8 @@ internal sealed partial class Pool
         IsBackground = settings.QualityOfService == QualityOfService.Background;
         RunsAgain = settings.RunsAgain;
         IsAlwaysReset = settings.ServerResetQueryAlways;
+        IsAlwaysCleaned = settings.ServerCleanAlways;
+        AuditAt = Audit.NextAt(Reactors[0], settings);
         SharesLimits = settings.LimitScope == LimitScope.Cluster;
     }
 

@@ -61,7 +61,12 @@ public sealed class HabitTests(PostgresFixture postgres)
         await using CountingRelay relay = new(postgres.Port);
 
         // A server that was idle is asked for a sign of life, whose answer would look like the end of a round trip.
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 1),
+            (PoolerConfig.AuditDelay, 3600),
+            ("server_tls_sslmode", "disable")
+        );
         config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
         await using var pooler = await DcpProcess.StartAsync(config);
         var script = Path.Combine(pooler.Directory, "habit.sql");

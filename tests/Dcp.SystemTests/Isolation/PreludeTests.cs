@@ -182,7 +182,12 @@ public sealed class PreludeTests(PostgresFixture postgres)
             await admin.ExecuteAsync(Schema);
 
         // A server that was idle gets its request in an exchange, which the other tests of isolation cover.
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("ignore_startup_parameters", ""));
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 1),
+            (PoolerConfig.AuditDelay, 3600),
+            ("ignore_startup_parameters", "")
+        );
         config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} retry_drained=0";
         return new Stage(await DcpProcess.StartAsync(config), database);
     }

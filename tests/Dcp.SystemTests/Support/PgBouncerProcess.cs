@@ -11,6 +11,7 @@ public static class PgBouncerProcess
     {
         // dcp may have had the same file.
         config.Settings.Remove(PoolerConfig.Reactors);
+        config.Settings.Remove(PoolerConfig.AuditDelay);
         return PoolerProcess.StartAsync(config, port, directory => [Program, Path.Combine(directory, "pooler.ini")]);
     }
 }

@@ -9,8 +9,11 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class PoolerConfig
 {
-    /// <summary>The setting that PgBouncer does not have: see <see cref="DcpProcess"/>.</summary>
+    /// <summary>A setting that PgBouncer does not have: see <see cref="DcpProcess"/>.</summary>
     internal const string Reactors = "reactors";
+
+    /// <summary>Another one. At 0, dcp checks every server that it believes to be clean.</summary>
+    internal const string AuditDelay = "server_audit_delay";
 
     /// <summary>Entries of <c>[databases]</c>.</summary>
     public Dictionary<string, string> Databases { get; } = [];

@@ -29,6 +29,11 @@ public sealed class PoolerProcess : IAsyncDisposable
 
     public int Port { get; }
 
+    /// <summary>The test hides state from dcp on purpose. Otherwise a finding of its audit fails the test.</summary>
+    public bool ExpectsFindings { get; set; }
+
+    private bool _isDisposed;
+
     public int Pid => _process.Pid;
 
     /// <summary>Holds the Unix socket, <c>pooler.ini</c> and <c>userlist.txt</c>.</summary>
@@ -172,7 +177,13 @@ public sealed class PoolerProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _process.DisposeAsync();
+        var findings =
+            ExpectsFindings || _isDisposed
+                ? []
+                : Log.Split('\n').Where(line => line.Contains("the audit found", StringComparison.Ordinal)).ToArray();
+        _isDisposed = true;
         _log.Dispose();
+        Assert.Empty(findings);
     }
 
     private async Task WaitUntilUpAsync()

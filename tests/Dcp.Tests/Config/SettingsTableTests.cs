@@ -107,6 +107,8 @@ public sealed class SettingsTableTests
             "server_connect_rate",
             "server_tls_sslnegotiation",
             "shutdown_notice",
+            "server_audit_delay",
+            "server_clean_always",
             "strict",
             "tls_records",
             "track_statements",

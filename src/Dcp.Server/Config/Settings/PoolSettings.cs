@@ -34,6 +34,10 @@ public sealed partial record PoolerSettings
     public bool ApplicationNameAddHost { get; init; }
     public int MaxPreparedStatements { get; init; }
     public TransactionState TransactionState { get; init; } = TransactionState.Follow;
+
+    public bool ServerCleanAlways { get; init; }
+
+    public TimeSpan ServerAuditDelay { get; init; }
     public int RetrySerialization { get; init; }
     public int ScramIterations { get; init; }
     public string LoginNotifyMessage { get; init; } = "";
@@ -265,6 +269,19 @@ internal static class PoolSettings
             (s, v) => s with { TransactionState = v },
             "What happens to what a client leaves in its session: see docs/transaction-pooling.md."
         ).PerDatabaseAndUser(),
+        new SwitchSetting(
+            "server_clean_always = 0",
+            s => s.ServerCleanAlways,
+            (s, v) => s with { ServerCleanAlways = v },
+            "Cleans a server between any two clients, and not only between different logins: see docs/security.md."
+        ).PerDatabase(),
+        new TimeSetting(
+            "server_audit_delay = 60",
+            s => s.ServerAuditDelay,
+            (s, v) => s with { ServerAuditDelay = v },
+            "Time between two checks, in each pool, that a free server has no session state that dcp has missed; 0 "
+                + "checks after every transaction."
+        ).PerDatabase(),
         new TypedSetting<int>(
             "retry_serialization = 0",
             Kinds.Retries,

@@ -79,8 +79,6 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
 
     internal AcceptedSettings Accepted { get; } = new();
 
-    internal Fingerprints Fingerprints { get; } = new();
-
     /// <summary>The statements that cause questions about session state, and cleanings.</summary>
     internal StateCosts StateCosts { get; init; } = new();
 

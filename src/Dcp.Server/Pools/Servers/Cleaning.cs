@@ -25,6 +25,21 @@ internal static class Cleaning
     private const string Prepared =
         "SELECT name::pg_catalog.text,''::pg_catalog.text FROM pg_catalog.pg_prepared_statements WHERE from_sql";
 
+    /// <summary>
+    /// The statements for the part of <see cref="Dirt.All"/> that is neither settings nor sequences. Statements that
+    /// were prepared by SQL could only be removed after an answer, so the last one fails if there are any.
+    /// </summary>
+    internal static readonly string[] OfStranger =
+    [
+        "RESET SESSION AUTHORIZATION",
+        "RESET ROLE",
+        "CLOSE ALL",
+        "UNLISTEN *",
+        "DISCARD TEMP",
+        "SELECT pg_catalog.pg_advisory_unlock_all(),(SELECT from_sql::pg_catalog.text::pg_catalog.int4 "
+            + "FROM pg_catalog.pg_prepared_statement() WHERE from_sql)",
+    ];
+
     /// <summary>Cleans the server. Returns an error if it can no longer be used; otherwise null.</summary>
     /// <param name="keepsSequences">The last client is still connected, and may ask for the sequence value that it has
     /// just taken. <see cref="ServerConnection.SequencesOf"/> keeps the value from other clients.</param>
@@ -44,11 +59,20 @@ internal static class Cleaning
     /// and views if that is due. A server that cannot be cleaned is closed.
     /// </summary>
     /// <param name="keepsSequences">As for <see cref="RunAsync"/>.</param>
-    internal static async Task ReturnAsync(ServerConnection server, bool isNeeded, bool keepsSequences)
+    /// <param name="audits">A server that needs no cleaning gets an <see cref="Audit"/>.</param>
+    internal static async Task ReturnAsync(
+        ServerConnection server,
+        bool isNeeded,
+        bool keepsSequences,
+        bool audits = false
+    )
     {
         var pool = server.Pool;
         pool.Testing(server);
-        var error = isNeeded ? await RunAsync(server, keepsSequences) : null;
+        var error =
+            isNeeded ? await RunAsync(server, keepsSequences)
+            : audits ? await Audit.RunAsync(server)
+            : null;
         if (error is not null)
             pool.Discard(server, $"session could not be cleaned: {error.Message}");
         else if (pool.Database.Effects.IsDue(pool, server.Reactor.Now) && !await pool.Database.Effects.AskAsync(server))

@@ -14,4 +14,9 @@ internal enum Dirt : byte
 
     /// <summary>Numbers from sequences that their client has discarded.</summary>
     Sequences = 1 << 1,
+
+    /// <summary>
+    /// Anything, because the next client must not rely on dcp having read the last one's SQL correctly.
+    /// </summary>
+    All = Settings | Sequences | 1 << 2,
 }

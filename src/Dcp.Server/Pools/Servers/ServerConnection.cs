@@ -76,6 +76,11 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>State that no query shows, and that has to be removed before the next client's request.</summary>
     internal Dirt Dirt { get; set; }
 
+    /// <summary>The login and the id of the last client that has run a request here; null before the first.</summary>
+    internal string? LastLogin { get; set; }
+
+    internal long LastClient { get; set; }
+
     /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
     internal int Unqueued { get; set; }
 
@@ -182,6 +187,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         ConnectedAt -= Reactor.ToTicks(age);
         Parameters = parameters;
         HasServed = true;
+        LastLogin = Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.IsAlwaysCleaned ? "" : null;
         Statements.DoubtUnnamed();
     }
 

@@ -62,7 +62,7 @@ internal sealed class SettingLedger
     internal void Next() => _isInDoubt |= _awaitsExecute;
 
     /// <summary>Notes that the last entries only count if their portal is executed next.</summary>
-    internal void Bound() => _awaitsExecute = true;
+    internal void Bound(bool isUnnamed) => (_awaitsExecute, _isInDoubt) = (true, _isInDoubt || !isUnnamed);
 
     internal void Executed(bool isUnnamed)
     {

@@ -169,6 +169,8 @@ internal sealed class StartupValues
         _isRoleLost |= _areAllLost;
     }
 
+    internal bool Has(string name) => _values[name] is not null;
+
     /// <summary>The parameters can be set on the server now.</summary>
     internal bool CanGive(ServerConnection server) =>
         AreLost && server.IsQuiet && server.Replies.Status is TransactionStatus.Idle or TransactionStatus.InTransaction;

@@ -53,17 +53,11 @@ internal static class StateQuery
             (answer, error) = await AskAsync(session, server, plan);
         }
 
-        var fingerprints = server.Pool.Database.Fingerprints;
-        if (error is null && answer.Fingerprint is { } hash)
-        {
-            if (fingerprints.IsOf(server, hash))
-                about &= ~StateEffects.Settings;
-            else
-                error = await ListSettingsAsync(session, server, answer);
-        }
-
-        if (error is null && plan.Asked is { } asked && (about & StateEffects.Settings) != 0)
-            state.Ledger!.Complete(answer, asked, server, session.Parameters);
+        var hash = answer.Fingerprint;
+        if (error is null && hash is not null && server.Pool.Listings.IsUnchanged(state.Cause, hash, server.Parameters))
+            about &= ~StateEffects.Settings;
+        else if (error is null && (about & StateEffects.Settings) != 0)
+            error = await CompleteAsync(session, server, plan, answer);
 
         var isReset = plan.Asked is not null && state.Ledger is { IsReset: true };
         var seen = state.TakeSeen();
@@ -88,8 +82,8 @@ internal static class StateQuery
 
         Listening.Attend(session, server);
         Apply(session, server, about, answer);
-        if (answer.Fingerprint is not null && (about & StateEffects.Settings) != 0)
-            fingerprints.Add(server, answer.Fingerprint);
+        if (hash is not null && (about & StateEffects.Settings) != 0)
+            server.Pool.Listings.AddHash(state.Cause, hash, server.Parameters);
 
         session.StartupValues?.Given();
         var kept = state.Pins & ~about & ~(isReset ? StateEffects.HiddenName : StateEffects.None);
@@ -101,15 +95,44 @@ internal static class StateQuery
         return !state.IsPinned || IsPrepared(session, server) || await Prepare.RunAsync(session);
     }
 
-    private static async Task<ErrorFields?> ListSettingsAsync(
+    /// <summary>Gives the answer all settings: from the ledger, or from a list if the answer leaves a doubt.</summary>
+    private static async ValueTask<ErrorFields?> CompleteAsync(
         ClientSession session,
         ServerConnection server,
+        Plan plan,
         StateAnswer answer
     )
     {
+        if (plan.Asked is null && answer.Fingerprint is null)
+            return null;
+
+        var listings = server.Pool.Listings;
+        List<(string Name, string Value)>? doubted = null;
+        foreach (var name in server.IsCockroach ? [] : plan.Asked ?? [])
+        {
+            if (session.Parameters[name] is not null || !answer.Settings.TryGetValue(name, out var value))
+                continue;
+
+            var isSet = listings.IsSet(name, value);
+            if (isSet is null)
+                (doubted ??= []).Add((name, value));
+            else if (isSet == false)
+                answer.Settings.Remove(name);
+        }
+
+        if (plan.Asked is { } asked && doubted is null)
+        {
+            session.FollowedState!.Ledger!.Complete(answer, asked, server, session.Parameters);
+            return null;
+        }
+
         var (listed, error) = await AskSettingsAsync(session, server);
+        answer.Settings.Clear();
         foreach (var (name, value) in listed.Settings)
             answer.Set(name, value);
+
+        foreach (var (name, value) in error is null ? doubted ?? [] : [])
+            listings.AddValue(name, value, listed.Settings.ContainsKey(name));
 
         return error;
     }
@@ -145,12 +168,9 @@ internal static class StateQuery
         var isQuiet = asked is null && isPrepared && state.Mode == TransactionState.Follow && (seen & OfSettings) == 0;
         var hashed = isQuiet ? effects.Names.Settings : null;
         parts &= hashed is null ? parts : ~StateEffects.Settings;
-        return new Plan(
-            about,
-            asked,
-            Question.Of(parts, asked ?? effects.Custom.All, server.IsCockroach, hashed),
-            isPrepared
-        );
+        var names = asked
+            ?? (hashed is null ? effects.Custom.All : [.. effects.Custom.All.Union(server.Pool.Listings.OfModules)]);
+        return new Plan(about, asked, Question.Of(parts, names, server.IsCockroach, hashed), isPrepared);
     }
 
     /// <summary>
@@ -236,6 +256,13 @@ internal static class StateQuery
             if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })
                 await ServerQuery.RunAsync(server, "ROLLBACK");
         }
+
+        if (plan.Asked is null && answer.Rows.Count > 1)
+            server.Pool.Listings.AddModules(
+                from row in answer.Rows
+                where row is ["s", { } name, _] && SettingNames.IsCustom(name)
+                select row[1]!
+            );
 
         return (new StateAnswer(answer.Rows), answer.Error);
     }

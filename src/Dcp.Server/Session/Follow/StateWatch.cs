@@ -159,6 +159,10 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         if ((news & RelayEvents.Reported) != 0 && !_mayReport)
             Ran(StateEffects.AnySetting | StateEffects.Rescopes);
 
+        // The server's record has lost its settings, although the text reset none that lasts.
+        if ((news & RelayEvents.Reset) != 0 && (Seen & StateEffects.Resets) == 0)
+            Ran(StateEffects.AnySetting);
+
         if ((news & RelayEvents.Discarded) != 0)
         {
             Seen |= StateEffects.Discards;
@@ -241,7 +245,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
 
         _usesLocks = _asksForLock = HasDrawn = false;
         TakeSeen();
-        EndChanges();
+        TransactionOver();
         var doubt = _doubt;
         _doubt = StateEffects.None;
         var need =
@@ -259,8 +263,8 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         return need;
     }
 
-    /// <summary>Notes that the lease's changes of the schema are committed or rolled back.</summary>
-    internal void EndChanges()
+    /// <summary>Notes that no transaction is open, so changes of the schema are committed or rolled back.</summary>
+    internal void TransactionOver()
     {
         if (_changes is not null)
             Known.Done(_changes);
@@ -268,7 +272,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         if (_changesSchema)
             Known.LookSoon();
 
-        _changes = null;
+        (_changes, _block) = (null, null);
         _hasUnread = _changesSchema = false;
     }
 
@@ -322,7 +326,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
                 effects |= NoteSetting(StepKind.Set, name, null);
 
             if (hasEntries && isBound)
-                Ledger!.Bound();
+                Ledger!.Bound(isUnnamed: bind is [0, ..]);
 
             // A statement that was prepared by SQL cannot prepare others.
             if ((facts.Effects & StateEffects.Prepares) != 0)

@@ -23,9 +23,12 @@ internal sealed class SignedIdentity
     internal SignedIdentity(IdentityConfig config, string? name)
     {
         _config = config;
+        Name = name;
         _question = $"SELECT pg_catalog.set_config({Quote.Text(config.Setting!)},$1,false)";
         _name = name is null ? null : Encoding.UTF8.GetBytes(name);
     }
+
+    internal string? Name { get; }
 
     /// <summary>
     /// After a login: refuses clients without a name of the kind that the entry asks for, and those that send a value

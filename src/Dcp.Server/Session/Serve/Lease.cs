@@ -259,7 +259,7 @@ internal sealed class Lease(ClientSession session)
         if (Prelude is not null || AskedAhead is not null)
             EndEscorts(server);
 
-        session.FollowedState?.EndChanges();
+        session.FollowedState?.TransactionOver();
         (Joined, HasFailed) = (null, false);
         Server = null;
         AwaitsNotification = IsInExchange = IsUnused = IsPlain = _runs = false;
@@ -303,14 +303,22 @@ internal sealed class Lease(ClientSession session)
                 Cleaning.ReturnAsync(server, session.Host.Settings.ServerResetQuery),
                 server.LogName
             );
-        else if (need == CleaningNeed.Clean || IsLookDue(server))
+        else if (need == CleaningNeed.Clean || IsLookDue(server) || IsAuditDue(server))
             _ = session.Host.Log.WatchAsync(
-                Cleaning.ReturnAsync(server, need == CleaningNeed.Clean, keepsSequences: !isLeaving),
+                Cleaning.ReturnAsync(
+                    server,
+                    need == CleaningNeed.Clean,
+                    keepsSequences: !isLeaving,
+                    IsAuditDue(server)
+                ),
                 server.LogName
             );
         else
             server.Pool.Return(server);
     }
+
+    private bool IsAuditDue(ServerConnection server) =>
+        session.Reactor.Now >= server.Pool.AuditAt && session.FollowedState is not null && Audit.MayRun(server);
 
     private bool IsLookDue(ServerConnection server) =>
         (session.FollowedState is not null || session.Reads is not null)

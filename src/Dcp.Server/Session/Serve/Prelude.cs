@@ -90,6 +90,7 @@ internal sealed class Prelude
             && !session.Host.IsSuspended
             && session.ToServer.IsBetweenMessages
             && IsSkippedWhole(session.Connection.Input)
+            && (server.Dirt != Dirt.All || (server.Prepared.Count == 0 && server.Channels.IsEmpty))
             && session.Prepared.Matches(server.Prepared)
             && session.Channels.Matches(server.Channels)
             && (wanted[SettingNames.SessionUser] ?? present[SettingNames.SessionUser]) is null
@@ -111,10 +112,7 @@ internal sealed class Prelude
         var (wanted, before) = (_session.Parameters, server.Parameters);
         var resets = (server.Dirt & Dirt.Settings) != 0;
         var changes = s_changes ??= [];
-        wanted.ListChanges(
-            resets ? server.Defaults : _session.StartupValues?.WithoutHidden(server, wanted, before) ?? before,
-            changes
-        );
+        wanted.ListChanges(PresentOf(server, resets), changes);
         _session.Counters.Restores += changes.Count > 0 ? 1 : 0;
         server.OwesReports = resets || wanted.HasRole || before.HasRole;
         foreach (var (name, _) in changes)
@@ -222,6 +220,17 @@ internal sealed class Prelude
         return true;
     }
 
+    /// <summary>The server's parameters that need no statement if the client has the same.</summary>
+    private ParameterValues PresentOf(ServerConnection server, bool resets)
+    {
+        var (startup, present) = (_session.StartupValues, resets ? server.Defaults : server.Parameters);
+        if (!resets || startup is null)
+            return startup?.WithoutHidden(server, _session.Parameters, present) ?? present;
+
+        // The database's defaults may have changed since the server's login.
+        return present.Where(name => !startup.Has(name));
+    }
+
     private void WriteChanges(
         ServerConnection server,
         ParameterValues wanted,
@@ -229,8 +238,17 @@ internal sealed class Prelude
     )
     {
         // A role may not be allowed to change the other settings, so it is reset first and set last.
-        if (server.OwesReports && server.Parameters.HasRole)
+        if (server.Dirt == Dirt.All)
+        {
+            foreach (var sql in Cleaning.OfStranger)
+                Write(server, sql);
+
+            server.SequencesOf = _session.Id;
+        }
+        else if (server.OwesReports && server.Parameters.HasRole)
+        {
             Write(server, "RESET ROLE");
+        }
 
         if ((server.Dirt & Dirt.Sequences) != 0)
             Write(server, "DISCARD SEQUENCES");

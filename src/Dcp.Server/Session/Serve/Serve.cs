@@ -191,6 +191,9 @@ internal static partial class Serve
         session.Begin(Activity.None);
         session.Lease.BeginAfterRest(server);
         server.HasServed = true;
+        if (session.FollowedState is not null)
+            Strangers.Separate(session, server);
+
         var counters = session.Counters;
         counters.ServerAssignments++;
         var waited = session.Reactor.Now - session.Waiter.Since;
@@ -298,10 +301,7 @@ internal static partial class Serve
         }
 
         // This includes a server with uncertain replies. It has the client's state, and no other client gets it.
-        if (session.KeepsServer)
-            session.Begin(Activity.Idle);
-        else
-            GiveBack(session);
+        KeepOrGiveBack(session);
         return Next.Turn;
     }
 
@@ -327,11 +327,20 @@ internal static partial class Serve
             return false;
         if (session.Lease.Server is null)
             return true;
-        if (session.KeepsServer)
-            session.Begin(Activity.Idle);
-        else
-            GiveBack(session);
+        KeepOrGiveBack(session);
         return true;
+    }
+
+    private static void KeepOrGiveBack(ClientSession session)
+    {
+        if (!session.KeepsServer)
+        {
+            GiveBack(session);
+            return;
+        }
+
+        session.FollowedState?.TransactionOver();
+        session.Begin(Activity.Idle);
     }
 
     /// <summary>The lease is over, and the client idle.</summary>

@@ -149,6 +149,10 @@ internal static class SchemaReader
 
             names.See(reader, ref facts);
 
+            // Aggregates, operators and ALTER FUNCTION name a function without parentheses.
+            if (reader.IsName && kind is ObjectKind.Function or ObjectKind.Nameless)
+                facts.Use(NameKey.Of(reader.Token));
+
             isTarget =
                 LeadsToTarget(reader, targets.Count == 0)
                 || (isTarget && (reader.IsName || reader.IsSymbol('.') || reader.IsSymbol('(')));

@@ -92,10 +92,17 @@ internal sealed class KnownNames
     internal NameEffect? Find(ulong key)
     {
         var known = _effects.TryGetValue(key, out var own) ? own : _builtIns.Find(key);
-        return _touched is null || !_touched.TryGetValue(key, out var touched) ? known
-            : known is null || ReferenceEquals(known, NameEffect.None) ? touched
-            : touched.Effects == StateEffects.None ? known with { Traits = known.Traits | touched.Traits }
-            : touched with { Effects = known.Effects | touched.Effects, Traits = known.Traits | touched.Traits };
+        if (_touched is null || !_touched.TryGetValue(key, out var touched))
+            return known;
+
+        return known is null || ReferenceEquals(known, NameEffect.None)
+            ? touched
+            : (known.Why is null ? touched : known) with
+            {
+                Effects = known.Effects | touched.Effects,
+                Traits = known.Traits | touched.Traits,
+                Settings = known.Settings,
+            };
     }
 
     /// <summary>The database has a function of its own with this key.</summary>

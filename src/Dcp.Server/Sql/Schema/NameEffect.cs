@@ -5,8 +5,8 @@ namespace Dcp.Server.Sql;
 /// <param name="Does">The reason for its effects, as the rest of a sentence: "runs LISTEN".</param>
 internal sealed record NameEffect(StateEffects Effects, TextTraits Traits, string[] Settings, string? Does)
 {
-    /// <summary>Limit of settings that are asked for by name. With more, the database lists all that are set.</summary>
-    private const int MostSettings = 16;
+    /// <summary>Limit of the settings of one name. No more could follow a client.</summary>
+    private const int MostSettings = CustomNames.Most;
 
     /// <summary>Limit of the length of a reason. The end of a longer chain of calls is the useful part.</summary>
     private const int LongestReason = 240;
@@ -52,7 +52,7 @@ internal sealed record NameEffect(StateEffects Effects, TextTraits Traits, strin
 
         string[] all = [.. one.Union(other, StringComparer.OrdinalIgnoreCase)];
         if (all.Length > MostSettings)
-            effects |= StateEffects.AnySetting;
+            effects |= StateEffects.Unknown;
 
         return all.Length == one.Length || all.Length > MostSettings ? one : all;
     }

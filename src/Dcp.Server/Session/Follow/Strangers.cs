@@ -1,0 +1,25 @@
+using Dcp.Server.Pools;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Clients of different logins that share servers may be hostile to each other. A server that passes between them is
+/// always cleaned, whatever their texts said. With server_clean_always, that holds for all clients.
+/// </summary>
+internal static class Strangers
+{
+    /// <summary>Notes the next client of a server, and marks the server if its last one was a stranger.</summary>
+    internal static void Separate(ClientSession session, ServerConnection server)
+    {
+        var identity = session.Identity;
+        var login = (server.Pool.Database.SignsIdentity ? SignedIdentity.Of(session, server)?.Name : null)
+            ?? identity.User;
+        if (
+            server.LastLogin is { } last
+            && (last != login || (server.Pool.IsAlwaysCleaned && server.LastClient != session.Id))
+        )
+            server.Dirt = Dirt.All;
+
+        (server.LastLogin, server.LastClient) = (login, session.Id);
+    }
+}
