@@ -41,7 +41,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: dcp on {{ $labels.instance }} has trouble with its host ({{ $labels.kind }})
+          summary: dcp on {{ $labels.instance }} reports a problem ({{ $labels.kind }})
           description: SHOW PROBLEMS on its console has the details. dcp serves as far as that is possible.
       - alert: DcpClientsNearLimit
         expr: dcp_client_count / dcp_client_limit > 0.9

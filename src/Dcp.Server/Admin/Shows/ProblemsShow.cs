@@ -4,7 +4,7 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class ProblemsShow()
     : Show(
         "PROBLEMS",
-        "kind = log, listen, dns, database, files, hosts, config, password or state",
+        "kind = log, listen, dns, database, files, hosts, config, password, state or audit",
         "subject = the file, address, name, database or pool",
         "since = when it began",
         "until = when it was over; NULL: it lasts",
