@@ -47,32 +47,7 @@ internal sealed class Prelude
     internal int Taken { get; private set; }
 
     /// <summary>A Bind and an Execute of the unnamed statement.</summary>
-    private static ReadOnlySpan<byte> Run =>
-        [
-            (byte)FrontendCode.Bind,
-            0,
-            0,
-            0,
-            12,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            (byte)FrontendCode.Execute,
-            0,
-            0,
-            0,
-            9,
-            0,
-            0,
-            0,
-            0,
-            0,
-        ];
+    private static ReadOnlySpan<byte> Run => "B\0\0\0\f\0\0\0\0\0\0\0\0"u8 + "E\0\0\0\t\0\0\0\0\0"u8;
 
     /// <summary>A prelude can do all that this server needs before the client's next request.</summary>
     internal static bool Fits(ClientSession session, ServerConnection server)
