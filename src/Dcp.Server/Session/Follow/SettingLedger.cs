@@ -39,6 +39,12 @@ internal sealed class SettingLedger
     internal bool IsReset =>
         !_isInDoubt && HasSucceeded && !IsUndone && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
 
+    /// <summary>After a RESET: it may be the last change of this setting. True if no entry shows the RESET.</summary>
+    internal bool MayHaveReset(string name) =>
+        _entries.FindLastIndex(entry => entry.Name is null || SettingNames.Is(entry.Name, name)) is >= 0 and var last
+            ? _entries[last].Kind != StepKind.Set
+            : _entries.TrueForAll(entry => entry.Kind == StepKind.Set);
+
     /// <summary>Notes a change.</summary>
     /// <param name="value">Null if only the server knows it.</param>
     /// <param name="isInBlock">The statement certainly runs in the transaction block that ends last.</param>

@@ -168,8 +168,10 @@ internal static class StateQuery
         var isQuiet = asked is null && isPrepared && state.Mode == TransactionState.Follow && (seen & OfSettings) == 0;
         var hashed = isQuiet ? effects.Names.Settings : null;
         parts &= hashed is null ? parts : ~StateEffects.Settings;
-        var names = asked
-            ?? (hashed is null ? effects.Custom.All : [.. effects.Custom.All.Union(server.Pool.Listings.OfModules)]);
+        var names = asked ?? UnlistedSettings.Of(session, server);
+        if (hashed is not null)
+            names = [.. names.Union(server.Pool.Listings.OfModules)];
+
         return new Plan(about, asked, Question.Of(parts, names, server.IsCockroach, hashed), isPrepared);
     }
 
@@ -215,7 +217,7 @@ internal static class StateQuery
         ServerConnection server
     )
     {
-        var question = Question.Of(StateEffects.Settings, server.Pool.Database.Effects.Custom.All, server.IsCockroach);
+        var question = Question.Of(StateEffects.Settings, UnlistedSettings.Of(session, server), server.IsCockroach);
         return AskAsync(session, server, new Plan(StateEffects.Settings, null, question, IsPrepared: false));
     }
 
@@ -250,7 +252,7 @@ internal static class StateQuery
             // No hash then: it would have another statement_timeout in it, and a role may not be allowed to read all.
             var lists = (plan.About & StateEffects.Settings) != 0 && plan.Asked is null;
             var sql = lists
-                ? StateQuestion.Of(plan.About, server.Pool.Database.Effects.Custom.All, server.IsCockroach)
+                ? StateQuestion.Of(plan.About, UnlistedSettings.Of(session, server), server.IsCockroach)
                 : question.Sql;
             answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(sql, lists, server.InRecovery == true));
             if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })

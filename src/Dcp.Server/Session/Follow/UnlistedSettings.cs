@@ -1,0 +1,29 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The settings that a question for all settings has to name, because the database does not list them.</summary>
+internal static class UnlistedSettings
+{
+    /// <summary>
+    /// No database lists custom settings. CockroachDB also omits a setting that has its default value, whether by SET
+    /// or by RESET. A startup parameter that is missing from an answer counts as reset, so all others are named.
+    /// </summary>
+    internal static IReadOnlyList<string> Of(ClientSession session, ServerConnection server)
+    {
+        var custom = server.Pool.Database.Effects.Custom.All;
+        if (!server.IsCockroach || session.StartupValues is not { } startup)
+            return custom;
+
+        var ledger = session.FollowedState?.Ledger;
+        return
+        [
+            .. custom,
+            .. from item in startup.Items
+            where !ParameterValues.IsRole(item.Key) && !SettingNames.IsCustom(item.Key)
+            where !startup.AreLost || ledger?.MayHaveReset(item.Key) == false
+            select item.Key,
+        ];
+    }
+}
