@@ -15,6 +15,11 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
     /// <summary>The database has virtual clusters, and an option may name one.</summary>
     internal bool TakesCluster { get; init; }
 
+    /// <summary>
+    /// CockroachDB takes this at a login and never later, so a shared server cannot have it. It only tunes a buffer.
+    /// </summary>
+    private const string LoginOnly = "results_buffer_size";
+
     private static readonly string[] s_usual =
     [
         "client_encoding",
@@ -43,6 +48,8 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
         problem = null;
         if (inOptions && TakesCluster && name == VirtualCluster.Option)
             return true;
+        if (StartupParameters.SameName(LoginOnly, name))
+            return false;
         if (ignored.Names.Count == 0 || Has(s_usual, name) || Has(tracked.Names, name))
             return true;
         if (Has(ignored.Names, name))
