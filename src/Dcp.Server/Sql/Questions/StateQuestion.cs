@@ -13,12 +13,16 @@ internal static class StateQuestion
     /// <summary>
     /// The settings in CockroachDB's pg_settings that the session has set itself. PostgreSQL's own settings are left
     /// out, because a server that only claims to be CockroachDB may have them. So are those about the present
-    /// transaction, which cannot be set again, and time limits of zero, which are written in two ways.
+    /// transaction, which cannot be set again. A default is listed as it was written, and a value in CockroachDB's own
+    /// spelling: <c>2ms</c> and <c>2</c>, <c>true</c> and <c>on</c>.
     /// </summary>
     private const string SetOnCockroach =
         "setting<>reset_val AND coalesce(context,'') NOT IN ('internal','postmaster','sighup','backend','superuser-backend')"
         + " AND name NOT IN ('transaction_read_only','transaction_isolation','transaction_priority','transaction_status')"
-        + " AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s'))";
+        + " AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s'))"
+        + " AND (setting,lower(reset_val)) NOT IN (('on','true'),('on','on'),('off','false'),('off','off'))"
+        + " AND CASE WHEN setting ~ '^[0-9]{1,10}$' AND reset_val ~ '^[0-9]{1,9}(ms|s|min|m|h)$'"
+        + " THEN (setting||'ms')::interval<>reset_val::interval ELSE true END";
 
     /// <summary>
     /// After a SET TRANSACTION, PostgreSQL also lists the modes of the present transaction. Setting them on another
@@ -83,8 +87,9 @@ internal static class StateQuestion
             Add(sql, $"{Row('l', "c", "''", isCockroach)} FROM pg_catalog.pg_listening_channels() c");
         if ((about & StateEffects.Temporary) != 0)
             Add(sql, Exists('t', isCockroach ? TemporaryOnCockroach : Temporary));
-        if ((about & StateEffects.Locks) != 0)
-            Add(sql, Exists('a', isCockroach ? LocksOnCockroach : Locks));
+        // CockroachDB's locks end with their transaction, and from 26.3 on its pg_locks asks every node.
+        if ((about & StateEffects.Locks) != 0 && !isCockroach)
+            Add(sql, Exists('a', Locks));
         if ((about & StateEffects.Cursors) != 0)
             Add(sql, Exists('c', "pg_catalog.pg_cursors WHERE is_holdable"));
         return sql.Length > 0 ? sql.ToString() : "SELECT '','','' WHERE false";
@@ -123,9 +128,6 @@ internal static class StateQuestion
     private const string Locks =
         "pg_catalog.pg_locks WHERE locktype OPERATOR(pg_catalog.=) 'advisory'::pg_catalog.text"
         + " AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid()";
-
-    private const string LocksOnCockroach =
-        "pg_catalog.pg_locks WHERE locktype='advisory' AND pid=pg_catalog.pg_backend_pid()";
 
     /// <summary>A hash of the values of these settings. It takes a fifth of the time that pg_settings does.</summary>
     private static string Fingerprint(string[] names)
