@@ -1,3 +1,4 @@
+using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
@@ -172,16 +173,34 @@ public sealed class CockroachSessionTests
     }
 
     [Fact]
-    public async Task Its_functions_are_not_asked_for()
+    public async Task A_replaced_function_is_noticed_by_the_next_reading()
     {
         await using var world = Start("default_pool_size = 1");
-        world.Database.Schema.Functions = [new("x", IsOfRow: true)];
+        world.Database.Schema.Functions = [new("x", "begin return 1; end")];
         var client = world.Login();
-        client.Ask("echo x");
+        client.Ask("echo x()");
+        Assert.Equal("echo x()", world.Database.Queries[^1]);
+
+        world.Database.Schema.Functions = [new("x", "begin perform set_config('app.tenant', 'a', false); end")];
+        world.AdvanceSeconds(20);
+        client.Ask("echo y");
+        client.Ask("echo x()");
+        Assert.Contains("'app.tenant'", world.Database.Queries[^1], StringComparison.Ordinal);
+        Assert.Equal(2, world.Database.Queries.Count(sql => sql == CockroachSchema.Rows));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_catalogue_is_read_in_the_present_and_its_client_still_reads_history()
+    {
+        await using var world = Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Ask($"set {FollowerReads} to on");
         world.AdvanceSeconds(20);
         client.Ask("echo x");
 
-        Assert.Equal(["echo x", "echo x"], world.Database.Queries);
+        Assert.Equal([$"RESET \"{FollowerReads}\";", CockroachSchema.Rows], world.Database.Queries.TakeLast(2));
+        Assert.Equal("on", client.Ask($"show {FollowerReads}").Row);
         world.AssertClean();
     }
 

@@ -1,4 +1,7 @@
+using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -6,7 +9,8 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Keeps a copy of a database's catalogue up to date: asks what is new, fetches those rows, and connects them. One
-/// reading at a time, on the reactor of its server. Large catalogues are connected on another thread.
+/// reading at a time, on the reactor of its server. Large catalogues are connected on another thread. A database that
+/// cannot tell what is new, such as CockroachDB or YugabyteDB, is asked for all rows each time.
 /// </summary>
 internal sealed class CatalogueReader
 {
@@ -15,6 +19,9 @@ internal sealed class CatalogueReader
 
     /// <summary>Transactions can only be compared if fewer than half of all numbers lie between them.</summary>
     private const long LongestGap = 1_000_000_000;
+
+    /// <summary>With these settings, CockroachDB shows the catalogue of another database or of the past.</summary>
+    private static readonly string[] s_elsewhere = ["database", FollowerReads.Setting];
 
     private SchemaRows _rows = new();
 
@@ -25,14 +32,24 @@ internal sealed class CatalogueReader
     private string? _origin;
     private Catalogue? _last;
 
+    /// <summary>The hash of the last answer with all rows; null while only changes are read.</summary>
+    private UInt128? _whole;
+
+    /// <summary>The least pause between two routine readings, as a multiple of the time that one takes.</summary>
+    internal int Pause => _whole is null ? 1 : 20;
+
     /// <summary>Reads what has changed. Null if the server was lost, or if the reading is put off.</summary>
     /// <param name="isFirst">A client waits for the server.</param>
     internal async Task<Catalogue?> ReadAsync(ServerConnection server, Declarations declarations, bool isFirst)
     {
-        if (server.IsCockroach)
-            return Keep(new Catalogue(null, null, declarations, IsTrusted: true));
+        if (server.IsCockroach || _whole is not null)
+            return await ReadWholeAsync(server, declarations, isFirst);
 
+        // These classes of errors say that the query is not supported or not allowed, so they will come again.
         var news = await AskAsync(server, SchemaQuestion.News(_since));
+        if (news.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
+            return await ReadWholeAsync(server, declarations, isFirst);
+
         if (news.Error is not null || news.Rows is not [[_, { } oldest, var origin, var version], .. var counts])
             return Refused(server, news.Error, declarations);
 
@@ -51,15 +68,9 @@ internal sealed class CatalogueReader
         if (isOther)
             (_rows, _since) = (new SchemaRows(), null);
 
-        version = $"{server.WelcomeValue("server_version")} {version}";
-        var builtIns = BuiltIns.Of(version);
-        if (builtIns is null && await AskAsync(server, SchemaQuestion.BuiltIns) is var own)
-        {
-            if (own.Error is not null)
-                return Refused(server, own.Error, declarations);
-
-            builtIns = BuiltIns.Add(version, own.Rows);
-        }
+        var (builtIns, refusal) = await BuiltInsAsync(server, version);
+        if (builtIns is null)
+            return Refused(server, refusal, declarations);
 
         var (hasChanged, error) = await UpdateAsync(server, parts);
         if (error is not null)
@@ -69,8 +80,8 @@ internal sealed class CatalogueReader
         if (!hasChanged && !isOther && _last is { Graph: not null } && _last.Declarations == declarations)
             return Keep(_last);
 
-        var graph = await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns!, declarations));
-        return Keep(new Catalogue(graph, builtIns, declarations, IsTrusted: false));
+        var graph = await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
+        return Keep(new Catalogue(graph, builtIns, declarations));
     }
 
     /// <summary>
@@ -81,6 +92,51 @@ internal sealed class CatalogueReader
         var end = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
         return int.TryParse(end < 0 ? text : text.AsSpan(0, end), out var version) ? version : 0;
     }
+
+    private static bool HasSqlBodies(ServerConnection server) =>
+        MajorVersion(server.WelcomeValue("server_version") ?? "") >= 14;
+
+    /// <param name="variant">Tells databases apart that report the same version.</param>
+    private static async Task<(BuiltIns? BuiltIns, ErrorFields? Error)> BuiltInsAsync(
+        ServerConnection server,
+        string? variant
+    )
+    {
+        var version = $"{server.WelcomeValue("server_version")} {variant}";
+        if (BuiltIns.Of(version) is { } known)
+            return (known, null);
+
+        var own = await AskAsync(server, server.IsCockroach ? CockroachSchema.BuiltIns : SchemaQuestion.BuiltIns);
+        return (own.Error is null ? BuiltIns.Add(version, own.Rows) : null, own.Error);
+    }
+
+    /// <summary>Resets the last client's choice of a database and a time. The next client gets its own.</summary>
+    private static async Task<ErrorFields?> ComeBackAsync(ServerConnection server)
+    {
+        var plain = server.Parameters;
+        foreach (var name in s_elsewhere)
+            plain = server.Own[name] is { } own ? plain.With(name, own) : plain.Without(name);
+
+        if (ReferenceEquals(plain, server.Parameters))
+            return null;
+
+        var error = await ServerQuery.RunAsync(server, plain.ChangesFrom(server.Parameters));
+        if (error is null)
+            server.Parameters = plain;
+
+        return error;
+    }
+
+    /// <summary>A hash of these rows in any order.</summary>
+    private static UInt128 HashOf(List<string?[]> rows) =>
+        rows.Aggregate(UInt128.Zero, (sum, row) =>
+            unchecked(
+                sum
+                + BinaryPrimitives.ReadUInt128LittleEndian(
+                    SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', row)))
+                )
+            )
+        );
 
     private static Task<ServerAnswer> AskAsync(ServerConnection server, string sql) =>
         ServerQuery.AskAsync(
@@ -106,6 +162,47 @@ internal sealed class CatalogueReader
             ? (part, int.Parse(all, CultureInfo.InvariantCulture), int.Parse(changed, CultureInfo.InvariantCulture))
             : (part, 0, 0);
 
+    /// <summary>Fetches all rows, and connects them if they differ from the last ones.</summary>
+    private async Task<Catalogue?> ReadWholeAsync(ServerConnection server, Declarations declarations, bool isFirst)
+    {
+        var isCockroach = server.IsCockroach;
+        if (isCockroach && await ComeBackAsync(server) is { } error)
+            return Refused(server, error, declarations);
+
+        var size = isFirst ? await AskAsync(server, CockroachSchema.Size) : new ServerAnswer();
+        if (size.Error is not null)
+            return Refused(server, size.Error, declarations);
+
+        if (int.TryParse(size.Value, out var relations) && relations > Few)
+            return null;
+
+        var variant = isCockroach ? $"CockroachDB {server.WelcomeValue("crdb_version")}" : null;
+        var (builtIns, refusal) = await BuiltInsAsync(server, variant);
+        if (builtIns is null)
+            return Refused(server, refusal, declarations);
+
+        var answer = await AskAsync(
+            server,
+            isCockroach ? CockroachSchema.Rows : SchemaQuestion.Rows(SchemaQuestion.Parts, null, HasSqlBodies(server))
+        );
+        if (answer.Error is not null)
+            return Refused(server, answer.Error, declarations);
+
+        var weight = answer.Rows.Count + (answer.Bytes >> 8);
+        var before = _whole;
+        (_whole, _rows) = (await ComputeAsync(weight, () => HashOf(answer.Rows)), new SchemaRows());
+        if (_whole == before && _last is { Graph: not null } && _last.Declarations == declarations)
+            return Keep(_last with { BuiltIns = builtIns });
+
+        var graph = await ComputeAsync(weight, () =>
+        {
+            SchemaRows rows = new();
+            rows.Add(isCockroach ? CockroachSchema.Translate(answer.Rows) : answer.Rows);
+            return new SchemaGraph(rows, builtIns, declarations);
+        });
+        return Keep(new Catalogue(graph, builtIns, declarations));
+    }
+
     /// <summary>Fetches the changed rows, and drops those that are gone.</summary>
     private async Task<(bool HasChanged, ErrorFields? Error)> UpdateAsync(
         ServerConnection server,
@@ -118,8 +215,7 @@ internal sealed class CatalogueReader
         ];
         if (changed.Length > 0)
         {
-            var hasSqlBodies = MajorVersion(server.WelcomeValue("server_version") ?? "") >= 14;
-            var answer = await AskAsync(server, SchemaQuestion.Rows(changed, _since, hasSqlBodies));
+            var answer = await AskAsync(server, SchemaQuestion.Rows(changed, _since, HasSqlBodies(server)));
             if (answer.Error is not null)
                 return (false, answer.Error);
 
@@ -147,16 +243,18 @@ internal sealed class CatalogueReader
     private bool HasShrunk(SchemaQuestion.Part part, int all, int changed) =>
         _rows.CountOf(part.Kind) - all > (changed > 0 && all > Few ? Few : 0);
 
-    /// <summary>If the catalogue may not be read, any name may have any effect. A lost server says nothing.</summary>
+    /// <summary>
+    /// If the catalogue may not be read, any name may have any effect. A lost server or a conflict says nothing.
+    /// </summary>
     private Catalogue? Refused(ServerConnection server, ErrorFields? error, Declarations declarations)
     {
-        if (!server.IsUsable || error?.SqlState == SqlState.QueryCanceled)
+        if (!server.IsUsable || error?.SqlState is SqlState.QueryCanceled or SqlState.SerializationFailure)
             return null;
 
         if (_last is null or { Graph: not null })
             server.Pool.Set.Log.CatalogueUnknown(server.LogName, error?.Message ?? "unexpected answer");
 
-        return Keep(new Catalogue(null, null, declarations, IsTrusted: false));
+        return Keep(new Catalogue(null, null, declarations));
     }
 
     private Catalogue Keep(Catalogue read)
@@ -168,16 +266,15 @@ internal sealed class CatalogueReader
 }
 
 /// <summary>The result of a reading.</summary>
-/// <param name="Graph">Null if there is no catalogue to go by.</param>
-/// <param name="IsTrusted">Without a catalogue, no name has an effect. Otherwise every statement is in doubt.</param>
-internal sealed record Catalogue(SchemaGraph? Graph, BuiltIns? BuiltIns, Declarations Declarations, bool IsTrusted)
+/// <param name="Graph">Null if there is no catalogue to go by. Then every statement is in doubt.</param>
+internal sealed record Catalogue(SchemaGraph? Graph, BuiltIns? BuiltIns, Declarations Declarations)
 {
     /// <summary>The result differs from the one before.</summary>
     internal bool IsNew { get; init; }
 
     /// <param name="absent">Names that clients have called before this reading, and that may be no functions.</param>
     internal KnownNames NamesWith(IReadOnlySet<ulong> absent, CustomNames custom) =>
-        Graph is not null ? new KnownNames(Graph, BuiltIns!, absent, Declarations.RoutesReads, custom)
-        : IsTrusted ? KnownNames.Trusting(custom, Declarations.RoutesReads)
-        : KnownNames.Unread(custom);
+        Graph is not null
+            ? new KnownNames(Graph, BuiltIns!, absent, Declarations.RoutesReads, custom)
+            : KnownNames.Unread(custom);
 }

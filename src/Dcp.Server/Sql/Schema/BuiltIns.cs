@@ -143,7 +143,8 @@ internal sealed partial class BuiltIns
     [GeneratedRegex(
         "^(random|random_normal|normal_rand|array_(sample|shuffle)|clock_timestamp|timeofday|timezone|gen_.*|pgp_.*"
             + "|.*u[ul]id.*|lo_.*|loread|lowrite|pg_(notify|logical_emit_message)|pg_sleep.*"
-            + "|txid_status|current_query|brin_summarize.*|binary_upgrade_.*|pg_.*_size"
+            + "|(unordered_)?unique_rowid|(cluster_logical|(experimental_)?follower_read|with_min)_timestamp"
+            + "|with_max_staleness|txid_status|current_query|brin_summarize.*|binary_upgrade_.*|pg_.*_size"
             + "|pg_(xact|is|stat|ls|read|control|buffercache|current|last|get|lock|blocking|partition|sequence)_.*)$"
     )]
     private static partial Regex Harmless();

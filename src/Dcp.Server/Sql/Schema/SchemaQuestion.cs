@@ -26,7 +26,7 @@ internal static class SchemaQuestion
         + "THEN 'r' END)";
 
     /// <summary>A longer function counts as unknown, because a row must fit into one message that dcp reads.</summary>
-    private const string LongestSource = "900000";
+    internal const string LongestSource = "900000";
 
     internal const char Functions = 'f',
         Relations = 'r';
@@ -120,6 +120,7 @@ internal static class SchemaQuestion
         );
 
     /// <summary>Asks for the changed rows of these parts.</summary>
+    /// <param name="since">Null asks for all rows, and then the query does not use xmin.</param>
     /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
     internal static string Rows(IEnumerable<Part> parts, long? since, bool hasSqlBodies) =>
         Begin

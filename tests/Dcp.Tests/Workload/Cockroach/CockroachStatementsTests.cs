@@ -72,6 +72,7 @@ public sealed partial class CockroachStatementsTests
         [
             StateQuestion.Of(all, ["app.user"], isCockroach: true),
             StateQuestion.Of(StateEffects.None, ["app.user"], isCockroach: true),
+            .. $"{CockroachSchema.Size};{CockroachSchema.BuiltIns};{CockroachSchema.Rows}".Split(';'),
             .. StateQuestion
                 .InTime(
                     StateQuestion.Of(StateEffects.Settings, [], isCockroach: true),

@@ -1,4 +1,4 @@
-SELECT 's'::text,name::text,pg_catalog.current_setting(name)::text FROM pg_catalog.pg_settings WHERE setting<>reset_val AND coalesce(context,'') NOT IN ('internal','postmaster','sighup','backend','superuser-backend') AND name NOT IN ('transaction_read_only','transaction_isolation','transaction_priority','transaction_status') AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s')) UNION ALL SELECT 's'::text,'role'::text,pg_catalog.current_setting('role')::text UNION ALL SELECT 's'::text,'session_authorization'::text,session_user::text UNION ALL SELECT 's'::text,'app.user'::text,pg_catalog.current_setting('app.user',true)::text UNION ALL SELECT 'p'::text,name::text,statement::text FROM pg_catalog.pg_prepared_statements WHERE from_sql UNION ALL SELECT 't','','' WHERE EXISTS(SELECT 1 FROM pg_catalog.pg_class WHERE relnamespace=pg_catalog.pg_my_temp_schema()) UNION ALL SELECT 'a','','' WHERE EXISTS(SELECT 1 FROM pg_catalog.pg_locks WHERE locktype='advisory' AND pid=pg_catalog.pg_backend_pid()) UNION ALL SELECT 'c','','' WHERE EXISTS(SELECT 1 FROM pg_catalog.pg_cursors WHERE is_holdable)
+SELECT 's'::text,name::text,pg_catalog.current_setting(name)::text FROM pg_catalog.pg_settings WHERE setting<>reset_val AND coalesce(context,'') NOT IN ('internal','postmaster','sighup','backend','superuser-backend') AND name NOT IN ('transaction_read_only','transaction_isolation','transaction_priority','transaction_status') AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s')) AND (setting,lower(reset_val)) NOT IN (('on','true'),('on','on'),('off','false'),('off','off')) AND CASE WHEN setting ~ '^[0-9]{1,10}$' AND reset_val ~ '^[0-9]{1,9}(ms|s|min|m|h)$' THEN (setting||'ms')::interval<>reset_val::interval ELSE true END UNION ALL SELECT 's'::text,'role'::text,pg_catalog.current_setting('role')::text UNION ALL SELECT 's'::text,'session_authorization'::text,session_user::text UNION ALL SELECT 's'::text,'app.user'::text,pg_catalog.current_setting('app.user',true)::text UNION ALL SELECT 'p'::text,name::text,statement::text FROM pg_catalog.pg_prepared_statements WHERE from_sql UNION ALL SELECT 't','','' WHERE EXISTS(SELECT 1 FROM pg_catalog.pg_class WHERE relnamespace=pg_catalog.pg_my_temp_schema()) UNION ALL SELECT 'c','','' WHERE EXISTS(SELECT 1 FROM pg_catalog.pg_cursors WHERE is_holdable)
 ----
 SELECT 's'::text,'app.user'::text,pg_catalog.current_setting('app.user',true)::text
 ----
@@ -8,9 +8,31 @@ SELECT 's','statement_timeout',pg_catalog.current_setting('statement_timeout')
 ----
 SET LOCAL statement_timeout=0
 ----
-SELECT 's'::text,name::text,pg_catalog.current_setting(name)::text FROM pg_catalog.pg_settings WHERE setting<>reset_val AND coalesce(context,'') NOT IN ('internal','postmaster','sighup','backend','superuser-backend') AND name NOT IN ('transaction_read_only','transaction_isolation','transaction_priority','transaction_status') AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s')) UNION ALL SELECT 's'::text,'role'::text,pg_catalog.current_setting('role')::text UNION ALL SELECT 's'::text,'session_authorization'::text,session_user::text
+SELECT 's'::text,name::text,pg_catalog.current_setting(name)::text FROM pg_catalog.pg_settings WHERE setting<>reset_val AND coalesce(context,'') NOT IN ('internal','postmaster','sighup','backend','superuser-backend') AND name NOT IN ('transaction_read_only','transaction_isolation','transaction_priority','transaction_status') AND NOT (setting IN ('0','0s') AND reset_val IN ('0','0s')) AND (setting,lower(reset_val)) NOT IN (('on','true'),('on','on'),('off','false'),('off','off')) AND CASE WHEN setting ~ '^[0-9]{1,10}$' AND reset_val ~ '^[0-9]{1,9}(ms|s|min|m|h)$' THEN (setting||'ms')::interval<>reset_val::interval ELSE true END UNION ALL SELECT 's'::text,'role'::text,pg_catalog.current_setting('role')::text UNION ALL SELECT 's'::text,'session_authorization'::text,session_user::text
 ----
 COMMIT
+----
+SET LOCAL search_path=pg_catalog
+----
+SELECT count(*) FROM pg_class
+----
+SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolatile::text,'v'),'' FROM pg_proc WHERE pronamespace IS NULL OR pronamespace NOT IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
+----
+SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,coalesce(lower(lanname::text),'sql'),CASE WHEN octet_length(prosrc)<900000 THEN prosrc END,array_to_string(proargnames,','),NULL,NULL FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
+----
+SELECT 'r',oid::int8,relname,relkind FROM pg_class WHERE relkind IN ('r','p','v','m') AND relnamespace IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
+----
+SELECT 'v',viewname,definition FROM pg_views WHERE schemaname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension')
+----
+SELECT 't',tgrelid::int8,tgfoid::int8,tgqual::text FROM pg_trigger
+----
+SELECT 'k',confrelid::int8,conrelid::int8 FROM pg_constraint WHERE contype='f'
+----
+SELECT 'x',conrelid::int8,'w',pg_get_expr(conbin,conrelid) FROM pg_constraint WHERE contype='c'
+----
+SELECT 'x',adrelid::int8,'w',pg_get_expr(adbin,adrelid) FROM pg_attrdef
+----
+SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),pg_get_expr(polwithcheck,polrelid)) FROM pg_policy
 ----
 RESET ROLE
 ----

@@ -1,0 +1,161 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The queries for CockroachDB's catalogue, and their translation into the rows of <see cref="SchemaQuestion"/>.
+/// CockroachDB does not tell which rows have changed, and shows views and expressions as texts. Each text becomes a
+/// function in SQL that its owner runs. The queries only use tables that a node computes from the schema.
+/// </summary>
+internal sealed partial class CockroachSchema
+{
+    private const string Begin = "SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
+
+    /// <summary>The schemas of users. Up to 22.2, some built-in functions have none.</summary>
+    private const string Schemas =
+        "(SELECT oid FROM pg_namespace WHERE nspname NOT IN "
+        + "('pg_catalog','information_schema','crdb_internal','pg_extension'))";
+
+    /// <summary>The id of the type <c>trigger</c>.</summary>
+    private const string Trigger = "2279";
+
+    /// <summary>Asks for the number of tables, views and indexes. PostgreSQL understands it too.</summary>
+    internal const string Size = $"{Begin}SELECT count(*) FROM pg_class";
+
+    /// <summary>Asks for the built-in functions, as <see cref="SchemaQuestion.BuiltIns"/> does.</summary>
+    internal const string BuiltIns =
+        $"{Begin}SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolatile::text,'v'),'' "
+        + $"FROM pg_proc WHERE pronamespace IS NULL OR pronamespace NOT IN {Schemas}";
+
+    /// <summary>
+    /// Asks for all other rows. Those of kind <c>x</c> have an owner, a role (<see cref="SchemaRows.Link"/>) and an
+    /// expression. pg_language is empty in the versions that only have functions in SQL.
+    /// </summary>
+    internal const string Rows =
+        $"{Begin}SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,"
+        + $"coalesce(lower(lanname::text),'sql'),CASE WHEN octet_length(prosrc)<{SchemaQuestion.LongestSource} "
+        + "THEN prosrc END,array_to_string(proargnames,','),NULL,NULL "
+        + $"FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN {Schemas};"
+        + "SELECT 'r',oid::int8,relname,relkind FROM pg_class "
+        + $"WHERE relkind IN ('r','p','v','m') AND relnamespace IN {Schemas};"
+        + "SELECT 'v',viewname,definition FROM pg_views "
+        + "WHERE schemaname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension');"
+        + "SELECT 't',tgrelid::int8,tgfoid::int8,tgqual::text FROM pg_trigger;"
+        + "SELECT 'k',confrelid::int8,conrelid::int8 FROM pg_constraint WHERE contype='f';"
+        + "SELECT 'x',conrelid::int8,'w',pg_get_expr(conbin,conrelid) FROM pg_constraint WHERE contype='c';"
+        + "SELECT 'x',adrelid::int8,'w',pg_get_expr(adbin,adrelid) FROM pg_attrdef;"
+        + "SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),"
+        + "pg_get_expr(polwithcheck,polrelid)) FROM pg_policy";
+
+    private readonly List<string?[]> _rows = [];
+
+    /// <summary>The names of relations and of functions, by their ids.</summary>
+    private readonly Dictionary<string, string> _relations = [],
+        _functions = [];
+
+    /// <summary>Ids for the rows that the catalogue does not have. CockroachDB counts its own upwards.</summary>
+    private uint _lastId = uint.MaxValue;
+
+    private CockroachSchema(IReadOnlyList<string?[]> answer)
+    {
+        foreach (var row in answer)
+        {
+            if (row is ["f" or "r", { } id, { } name, ..])
+                (row[0] == "f" ? _functions : _relations)[id] = name;
+        }
+
+        var relations = _relations.ToLookup(relation => relation.Value, relation => relation.Key);
+        foreach (var row in answer)
+            Add(row, relations);
+
+        if (!answer.Any(row => row is ["t", ..]))
+            AddUnlistedTriggers(answer);
+    }
+
+    /// <summary>Translates the answer to <see cref="Rows"/>.</summary>
+    internal static List<string?[]> Translate(IReadOnlyList<string?[]> answer) => new CockroachSchema(answer)._rows;
+
+    private void Add(string?[] row, ILookup<string, string> relations)
+    {
+        switch (row)
+        {
+            case ["f", { } id, { } name, var volatility, _, var defaults, var language, var source, var names, _, _]:
+                var runs = Expression($"a default of {name}", defaults);
+                _rows.Add(["f", id, name, volatility, "", runs, language, Plain(source), names, null, null]);
+                break;
+            case ["r", ..]:
+                _rows.Add(row);
+                break;
+            case ["v", { } view, var query]:
+                // Relations with the same name share their effects, so one of them is enough.
+                Link(relations[view].FirstOrDefault(), "u", Function($"the query of {view}", query));
+                break;
+            case ["t", { } table, var function, var condition]:
+                Link(table, "w", function);
+                Link(table, "w", Expression($"a condition of {_relations.GetValueOrDefault(table)}", condition));
+                break;
+            case ["k", var parent, var child]:
+                Link(parent, "w", $"r{child}");
+                break;
+            case ["x", "0" or null, _, var expression]:
+                Link("0", "e", Expression("the check of a domain", expression));
+                break;
+            case ["x", { } table, { } role, var expression]:
+                var kind = role == "u" ? "a policy" : "an expression";
+                Link(table, role, Expression($"{kind} of {_relations.GetValueOrDefault(table)}", expression));
+                break;
+        }
+    }
+
+    /// <summary>Up to 25.2 pg_trigger is always empty, so any table may run any trigger function.</summary>
+    private void AddUnlistedTriggers(IReadOnlyList<string?[]> answer)
+    {
+        var functions = string.Join(' ', from row in answer where row is ["f", _, _, _, Trigger, ..] select row[1]);
+        if (functions.Length == 0)
+            return;
+
+        var any = Function("any trigger function", "", functions);
+        foreach (var table in _relations.Keys)
+            Link(table, "w", any);
+    }
+
+    /// <summary>Adds a function for an expression, and returns its id; null if the expression calls nothing.</summary>
+    private string? Expression(string name, string? text) =>
+        text is not null && text.Contains('(') ? Function(name, $"SELECT {text}") : null;
+
+    private string Function(string name, string? source, string? runs = null)
+    {
+        var id = NextId();
+        _rows.Add(["f", id, name, "s", "", runs, "sql", Plain(source), null, null, null]);
+        return id;
+    }
+
+    private void Link(string? owner, string role, string? runs)
+    {
+        if (owner is not null && runs is not null)
+            _rows.Add(["t", NextId(), owner, role, runs]);
+    }
+
+    private string NextId() => (--_lastId).ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>
+    /// A stored text may have type annotations, CockroachDB's name for <c>text</c>, and ids in place of the names of
+    /// functions.
+    /// </summary>
+    private string? Plain(string? text)
+    {
+        if (text is null)
+            return null;
+
+        text = text.Replace(":::", "::", StringComparison.Ordinal);
+        text = text.Replace("::STRING", "::text", StringComparison.Ordinal);
+        return FunctionById()
+            .Replace(text, match =>
+                _functions.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Name(name) : match.Value
+            );
+    }
+
+    [GeneratedRegex(@"\[FUNCTION (\d+)\]")]
+    private static partial Regex FunctionById();
+}
