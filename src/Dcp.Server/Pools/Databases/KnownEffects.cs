@@ -140,7 +140,8 @@ internal sealed class KnownEffects
         finally
         {
             var now = reactor.Clock.GetTimestamp();
-            var usual = Math.Max(began + reactor.ToTicks(s_between), now + (now - began));
+            var pause = (now - began) * (isDone ? _reader.Pause : 1);
+            var usual = Math.Max(began + reactor.ToTicks(s_between), now + pause);
 
             // A server that was lost may have taken any time.
             var soonest =
