@@ -146,6 +146,8 @@ internal static partial class StandInSettings
                     $" UNION ALL SELECT '{own.Name}',current_setting('{Prefix}{own.Name}'),current_setting('{Prefix}{own.Name}'),current_setting('{AtLogin}{own.Name}'),'user'"
                 )
         );
+        if (version.ListsBackoff)
+            own += " UNION ALL SELECT 'initial_retry_backoff_for_read_committed','2','2','2ms','user'";
         return $"(SELECT name,setting,pg_catalog.current_setting(name) AS shown,{reset} AS reset_val,'user' AS context FROM pg_catalog.pg_settings"
             + $" WHERE lower(name) IN ({string.Join(',', s_shared.Select(name => $"'{name}'"))}) AND name NOT IN ('transaction_read_only')"
             + $" UNION ALL SELECT 'transaction_read_only',current_setting('{Prefix}{FollowerReads}'),current_setting('{Prefix}{FollowerReads}'),'off','user'"

@@ -20,6 +20,8 @@ internal sealed partial class StandInStatements(StandInNode node)
     private const string Function = "dcp_stand_in_function";
     private const string Unmovable = "dcp_stand_in_unmovable";
     private const string Temporary = "dcp_stand_in_temporary";
+    private const string Locks = "dcp_stand_in_locks";
+    private const string Versions = "dcp_stand_in_versions";
 
     private static readonly Dictionary<string, (string State, string Message)> s_errors = new()
     {
@@ -37,6 +39,10 @@ internal sealed partial class StandInStatements(StandInNode node)
         [Function] = ("42883", "unknown function: pg_listening_channels()"),
         // Issue 46260.
         [Temporary] = ("0A000", "temporary tables are only supported experimentally"),
+        // logic_test/cluster_locks.
+        [Locks] = ("42501", "user does not have VIEWACTIVITY or VIEWACTIVITYREDACTED privilege"),
+        // Rows have no transaction ids, so age() has nothing to compare.
+        [Versions] = ("42703", "column \"xmin\" does not exist"),
         [Unmovable] = ("25000", "cannot serialize session with temporary schemas"),
     };
 
@@ -122,7 +128,18 @@ internal sealed partial class StandInStatements(StandInNode node)
     private string Change(string sql) =>
         OwnAnswer(sql) is { } answer
             ? $"SELECT '{answer}'::text"
-            : Refusal(sql) ?? Move(sql) ?? StandInSettings.Change(_version, sql);
+            : Refusal(sql) ?? Move(sql) ?? StandInSettings.Change(_version, Catalogue(sql));
+
+    /// <summary>CockroachDB keeps defaults of arguments as texts, and old versions have empty tables.</summary>
+    private string Catalogue(string sql) =>
+        Table()
+            .Replace(
+                sql.Replace("proargdefaults::text", "pg_get_expr(proargdefaults,0)", StringComparison.Ordinal),
+                match =>
+                    match.Groups["name"].Value == "pg_trigger" && _version.ListsTriggers
+                        ? match.Value
+                        : $"(SELECT * FROM {match.Value} WHERE false) AS {match.Groups["name"].Value}"
+            );
 
     /// <summary>
     /// A session in CockroachDB's own form (session_state.go) is a name here: the connection to PostgreSQL, which has
@@ -172,6 +189,8 @@ internal sealed partial class StandInStatements(StandInNode node)
 
         return Channel().IsMatch(sql) ? Channels
             : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? Function
+            : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? Locks
+            : RowVersions().IsMatch(sql) ? Versions
             : !_sees && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? Internals
             : MakesTemporary().IsMatch(sql) && !(_hasMadeTemporary = _hasTemporary) ? Temporary
             : _hasMadeTemporary && sql.Contains("serialize_session()", StringComparison.Ordinal) ? Unmovable
@@ -186,6 +205,12 @@ internal sealed partial class StandInStatements(StandInNode node)
 
     [GeneratedRegex(@"crdb_internal\.deserialize_session\(decode\('(?<name>\w+)','hex'\)\)")]
     private static partial Regex Deserialized();
+
+    [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?(?<name>pg_trigger|pg_locks)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Table();
+
+    [GeneratedRegex(@"\bxmin\b|\btxid_current_snapshot\b")]
+    private static partial Regex RowVersions();
 
     [GeneratedRegex("dcp_stand_in_[a-z]+")]
     private static partial Regex Marker();

@@ -44,5 +44,14 @@ internal sealed class StandInVersion(string tag)
     /// <summary>Exhausted durations are nanoseconds, and were microseconds before (page Metrics of 26.2).</summary>
     internal bool CountsNanoseconds => Is(26, 1);
 
+    /// <summary>pg_trigger has rows; before, it is empty although triggers exist (pull request 147248).</summary>
+    internal bool ListsTriggers => Is(25, 3);
+
+    /// <summary>pg_locks asks every node, and needs a privilege (issue 169166); before, it is empty.</summary>
+    internal bool ListsLocks => Is(26, 3);
+
+    /// <summary>A backoff is listed as <c>2</c>, and its default as <c>2ms</c> (logic_test/pg_catalog).</summary>
+    internal bool ListsBackoff => Is(25, 4);
+
     private bool Is(int year, int release) => _number >= new Version(year, release);
 }

@@ -1,0 +1,163 @@
+using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Isolation;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Cockroach;
+
+/// <summary>Session state on one shared server of the stand-in for CockroachDB (which is not CockroachDB).</summary>
+public sealed class StateTests(PostgresFixture postgres)
+{
+    private const string Tenant = "select coalesce(current_setting('app.tenant', true), '')";
+
+    private const string Schema = """
+        create function set_tenant(name text) returns text language sql
+            as $$ select set_config('app.tenant', name, false) $$;
+        create function by_default(name text default set_tenant('default')) returns text language sql
+            as $$ select name $$;
+        create function audit() returns trigger language plpgsql
+            as $$ begin perform set_tenant('trigger'); return new; end $$;
+        create table audited(id int);
+        create trigger audit before insert on audited for each row execute function audit();
+        create view entered as select set_tenant('view');
+        create table plain(id uuid default gen_random_uuid());
+        grant all on audited, entered, plain to public;
+        """;
+
+    [Theory]
+    [InlineData("v24.3.9")]
+    [InlineData("v26.3.0")]
+    public async Task A_setting_of_a_function_stays_with_its_client(string version)
+    {
+        using var cluster = Cluster(version);
+        await using var pooler = await StartAsync(cluster);
+        using var one = await LogInAsync(pooler);
+        using var two = await LogInAsync(pooler);
+        await one.AskAsync("create function fresh() returns text language sql as $$ select set_tenant('fresh') $$");
+        (string, string)[] cases =
+        [
+            ("select set_tenant('acme')", "acme"),
+            ("select by_default()", "default"),
+            ("insert into audited values (1)", "trigger"),
+            ("select * from entered", "view"),
+        ];
+        foreach (var (sql, tenant) in cases)
+        {
+            await one.AskAsync(sql);
+            Assert.Equal([""], await two.AskAsync(Tenant));
+            Assert.Equal([tenant], await one.AskAsync(Tenant));
+        }
+
+        Assert.Equal(["fresh"], await one.AskAsync("select fresh()"));
+        Assert.Equal([""], await two.AskAsync(Tenant));
+        Assert.DoesNotContain("cannot read", pooler.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Built_in_functions_and_tables_without_triggers_need_no_question()
+    {
+        using var cluster = Cluster("v26.3.0");
+        await using var pooler = await StartAsync(cluster);
+        using var client = await LogInAsync(pooler);
+        await client.AskAsync("select 1");
+        var before = cluster.Nodes[0].Metrics.Selects;
+        Assert.Empty(await client.AskAsync("insert into plain default values"));
+        Assert.Equal(["a"], await client.AskAsync("select lower('A') where now() is not null and random() < 2"));
+        await client.AskAsync("select 2");
+        Assert.Equal(before + 2, cluster.Nodes[0].Metrics.Selects);
+    }
+
+    [Theory]
+    [InlineData("select 1")]
+    [InlineData("do $$ begin execute reverse('1 tceles'); end $$")]
+    [InlineData("select 1; reset search_path")]
+    public async Task A_SET_to_the_default_outlasts_a_startup_value_and_a_RESET_restores_that(string other)
+    {
+        const string Show =
+            "select current_setting('TimeZone') || ' ' || current_setting('statement_timeout') || ' ' "
+            + "|| current_setting('default_transaction_read_only')";
+        using var cluster = Cluster("v25.4.2");
+        await using var pooler = await StartAsync(cluster);
+        using var plain = await LogInAsync(pooler);
+        var defaults = await plain.AskAsync(Show);
+        var sets =
+            $"set time zone '{defaults[0].Split(' ')[0]}'; set statement_timeout = 0; "
+            + "set default_transaction_read_only = off";
+        using var client = await LogInAsync(
+            pooler,
+            new("TimeZone", "Europe/Berlin"),
+            new("options", "-c statement_timeout=5s -c default_transaction_read_only=on")
+        );
+
+        // One by one, in one text, and directly after a RESET.
+        string[][] tellings =
+        [
+            [.. sets.Split("; "), other],
+            [$"{sets}; {other}"],
+            [$"reset all; {sets}; {other}"],
+        ];
+        foreach (var telling in tellings)
+        {
+            foreach (var sql in telling)
+                await client.AskAsync(sql);
+
+            Assert.Equal(defaults, await client.AskAsync(Show));
+            Assert.Equal(defaults, await plain.AskAsync(Show));
+            Assert.Equal(defaults, await client.AskAsync(Show));
+            await client.AskAsync($"reset timezone; reset statement_timeout; {other}");
+            await client.AskAsync("reset default_transaction_read_only");
+            Assert.Equal(defaults, await plain.AskAsync(Show));
+            Assert.Equal(["Europe/Berlin 5s on"], await client.AskAsync(Show));
+        }
+    }
+
+    /// <summary>The node refuses pg_locks, and lists a setting with another spelling of its default.</summary>
+    [Theory]
+    [InlineData("follow")]
+    [InlineData("pin")]
+    public async Task A_client_that_has_left_nothing_gives_its_server_back(string mode)
+    {
+        using var cluster = Cluster("v26.3.0");
+        await using var pooler = await StartAsync(cluster, $"transaction_state={mode}");
+        using var one = await LogInAsync(pooler);
+        using var two = await LogInAsync(pooler);
+        var server = await two.AskAsync("select pg_backend_pid()");
+        foreach (var sql in (string[])["discard all", "do $$ begin execute reverse('1 tceles'); end $$"])
+        {
+            Assert.Empty(await one.AskAsync(sql));
+            Assert.Equal(server, await two.AskAsync("select pg_backend_pid()"));
+            Assert.Equal(server, await one.AskAsync("select pg_backend_pid()"));
+        }
+
+        Assert.DoesNotContain("refuses", pooler.Log, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("results_buffer_size", "32768")]
+    [InlineData("options", "-c results_buffer_size=32768")]
+    public async Task A_login_may_ask_for_the_size_of_the_results_buffer(string name, string value)
+    {
+        using var cluster = Cluster("v25.4.2");
+        await using var pooler = await StartAsync(cluster);
+        using var client = await LogInAsync(pooler, KeyValuePair.Create(name, value));
+        Assert.Equal(["1"], await client.AskAsync("select 1"));
+    }
+
+    private static Task<RawClient> LogInAsync(PoolerProcess pooler, params KeyValuePair<string, string>[] startup) =>
+        RawClient.LogInAsync(pooler.Port, "app", Users.Trust, startup);
+
+    private StandInCluster Cluster(string version) =>
+        new(postgres.Port, new StandInOptions { Nodes = 1, Version = version });
+
+    private async Task<PoolerProcess> StartAsync(StandInCluster cluster, string words = "")
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
+            await admin.ExecuteAsync($"grant all on schema public to public; {Schema}");
+
+        PoolerConfig config = new();
+        config.Databases["app"] = $"{cluster.Entry} dbname={database} pool_mode=transaction pool_size=1 {words}";
+        config.Settings["query_wait_timeout"] = "10";
+        config.Settings["ignore_startup_parameters"] = "";
+        return await DcpProcess.StartAsync(config);
+    }
+}
