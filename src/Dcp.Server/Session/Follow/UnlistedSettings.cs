@@ -3,7 +3,7 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
 
-/// <summary>The settings that a question for all settings has to name, because the database does not list them.</summary>
+/// <summary>The settings that the question for all settings names, because the database does not list them.</summary>
 internal static class UnlistedSettings
 {
     /// <summary>
