@@ -21,7 +21,7 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
             new StandInOptions { Nodes = 2, FollowerAge = TimeSpan.FromSeconds(2.5) }
         );
         PoolerConfig config = new();
-        config.Databases[database] = $"{cluster.Entry} reads=statement follower_reads=1";
+        config.Databases[database] = $"{cluster.Entry} reads=statement follower_reads=1 read_functions=add_one";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync(database);
         Assert.Equal("on", await client.ScalarAsync(IsOld));
@@ -32,7 +32,7 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
         Assert.Equal("off", await client.ScalarAsync(IsOld));
         await UntilOldAsync(client);
 
-        // What writes after all is refused there, and runs normally.
+        // A function that writes, although it is declared to read, is refused there and runs normally.
         Assert.Equal("1", await client.ScalarAsync("select add_one()"));
         Assert.Equal("off", await client.ScalarAsync(IsOld));
         await UntilOldAsync(client);

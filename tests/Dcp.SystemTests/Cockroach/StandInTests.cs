@@ -90,7 +90,7 @@ public sealed class StandInTests(PostgresFixture postgres)
         Assert.Equal(
             isOld
                 ? "default_transaction_quality_of_service idle_in_transaction_session_timeout idle_session_timeout lock_timeout statement_timeout"
-                : "default_transaction_quality_of_service",
+                : "default_transaction_quality_of_service initial_retry_backoff_for_read_committed",
             changed
         );
         Assert.Equal(
