@@ -138,12 +138,17 @@ internal sealed class CatalogueReader
             )
         );
 
-    private static Task<ServerAnswer> AskAsync(ServerConnection server, string sql) =>
-        ServerQuery.AskAsync(
+    private static Task<ServerAnswer> AskAsync(ServerConnection server, string sql)
+    {
+        // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
+        var encoding = server.WelcomeValue("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
+        sql = server.IsCockroach ? sql : $"SET LOCAL client_encoding='{encoding}';{sql}";
+        return ServerQuery.AskAsync(
             server,
             server.InRecovery == true ? $"SET TRANSACTION {StateQuestion.OnStandby};{sql}" : sql,
             limit: server.HasServed ? TimeSpan.Zero : null
         );
+    }
 
     private static Task<T> ComputeAsync<T>(int rows, Func<T> work) =>
         rows <= Few ? Task.FromResult(work()) : Task.Run(work);

@@ -12,7 +12,7 @@ internal static class SchemaQuestion
     /// <summary>Makes a query independent of the settings that the server's last client has left.</summary>
     private const string Begin =
         "SET LOCAL statement_timeout=0;"
-        + "SET LOCAL search_path=pg_catalog;SET LOCAL client_encoding='UTF8';SET LOCAL jit=off;"
+        + "SET LOCAL search_path=pg_catalog;SET LOCAL jit=off;"
         + "SET LOCAL max_parallel_workers_per_gather=0;";
 
     /// <summary>
