@@ -74,6 +74,21 @@ public sealed class RoutineReaderTests
     public void Other_dynamic_SQL_has_its_effect_or_is_unknown(string body, string effects) =>
         Assert.Equal(Enum.Parse<StateEffects>(effects), Of(body));
 
+    [Theory]
+    [InlineData("'select pg_advisory'", "v || '_xact'", "v || '_lock(7)'")]
+    [InlineData("'select pg_advisory'", "v || ' from '", "v || '_lock(7)'")]
+    [InlineData("'select pg_advisory'", "'select '", "v || '_lock(7)'")]
+    [InlineData("'select 1 '", "v || ', '' '", "v || '; listen a '")]
+    public void An_optional_part_that_changes_the_tokens_after_it_is_unknown(
+        string first,
+        string optional,
+        string last
+    ) =>
+        Assert.Equal(
+            StateEffects.Unknown,
+            Of($"declare v text := {first}; begin if n > 0 then v := {optional}; end if; v := {last}; execute v; end")
+        );
+
     private static StateEffects Of(string body) =>
         Catalogue.FactsOf("select f()", new Catalogue().Function("f", body).Names()).All & ~StateEffects.Rescopes;
 }

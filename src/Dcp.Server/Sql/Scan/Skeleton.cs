@@ -24,6 +24,9 @@ internal readonly ref struct Skeleton
     /// <summary>The positions at which the text may continue in more than one way.</summary>
     private readonly HashSet<int> _seams = [];
 
+    /// <summary>The positions between a value of a variable and another one that may replace it.</summary>
+    private readonly List<int> _forks = [];
+
     private Skeleton(ReadOnlySpan<byte> body, Variables variables, SqlRules rules)
     {
         _body = body;
@@ -33,6 +36,8 @@ internal readonly ref struct Skeleton
 
     /// <summary>Stands for any value: a parameter that no client can give.</summary>
     private static ReadOnlySpan<byte> Value => " $0 "u8;
+
+    private static ReadOnlySpan<byte> Separators => " \t\r\n(),;="u8;
 
     /// <summary>The present name is computed, at least in part.</summary>
     internal static bool IsHole(scoped in SqlReader reader) => reader.IsName && reader.Token.Contains(Hole);
@@ -50,7 +55,7 @@ internal readonly ref struct Skeleton
 
     /// <summary>
     /// The text has all optional parts, and they must not hide anything: no part may be the LOCAL of a SET, begin a
-    /// comment, or turn a name into a call.
+    /// comment, turn a name into a call, or change where a word or a string ends.
     /// </summary>
     private bool HoldsAtSeams()
     {
@@ -65,11 +70,29 @@ internal readonly ref struct Skeleton
             if (reader.Names("set_config"u8) || (isFirst && !reader.IsEnd && !IsOfTables(reader)))
                 return false;
 
-            if (reader.IsSymbol('(') && Enumerable.Range(end, reader.Next - end).Any(_seams.Contains))
+            var first = reader.IsSymbol('(') ? end : reader.Start + 1;
+            if (Enumerable.Range(first, reader.Next - first).Any(_seams.Contains))
                 return false;
         }
 
-        return sql.IndexOf("--"u8) < 0 && sql.IndexOf("/*"u8) < 0;
+        return sql.IndexOf("--"u8) < 0 && sql.IndexOf("/*"u8) < 0 && !MayFuse(sql);
+    }
+
+    /// <summary>Two parts may form one token if the parts between them are left out.</summary>
+    private bool MayFuse(ReadOnlySpan<byte> sql)
+    {
+        var isOpen = false;
+        foreach (var at in _seams.Concat(_forks).Order())
+        {
+            if (at == 0 || at >= sql.Length)
+                continue;
+
+            isOpen |= !Separators.Contains(sql[at - 1]);
+            if (isOpen && !Separators.Contains(sql[at]))
+                return true;
+        }
+
+        return false;
     }
 
     private static bool IsOfTables(scoped in SqlReader reader) =>
@@ -193,8 +216,9 @@ internal readonly ref struct Skeleton
 
     private bool Format(List<int> arguments, int depth)
     {
-        var before = _sql.Count;
-        if (!Whole(ReaderAt(arguments[0]), depth))
+        // An optional part of the format would shift the arguments of the parts after it.
+        var (before, seams) = (_sql.Count, _seams.Count);
+        if (!Whole(ReaderAt(arguments[0]), depth) || _seams.Count > seams)
             return false;
 
         ReadOnlySpan<byte> format = _sql[before..].ToArray();
@@ -248,6 +272,7 @@ internal readonly ref struct Skeleton
             }
             else if (alternatives++ > 0)
             {
+                _forks.Add(_sql.Count);
                 Add(";"u8);
             }
 
