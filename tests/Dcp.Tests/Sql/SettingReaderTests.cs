@@ -119,6 +119,14 @@ public sealed class SettingReaderTests
     public void A_value_has_the_form_that_set_config_takes(string sql, string name, string value) =>
         AssertSteps(sql, $"Set {name}={value}", isAnswerable: true);
 
+    [Theory]
+    [InlineData("select set_config('work_mem', null, false)", true)]
+    [InlineData("do $$ begin perform set_config('work_mem', NULL::text, false); end $$", true)]
+    [InlineData("select set_config('work_mem', null, true)", false)]
+    [InlineData("select set_config('app.a', null, false)", false)]
+    public void A_reset_by_NULL_needs_a_list_if_the_value_does_not_show_it(string sql, bool lists) =>
+        Assert.Equal(lists, Catalogue.FactsOf(sql).All.HasFlag(StateEffects.AnySetting));
+
     private static void AssertSteps(string sql, string expected, bool isAnswerable)
     {
         var facts = Catalogue.FactsOf(sql);

@@ -101,10 +101,19 @@ internal static class SettingReader
     /// <summary>Reads a call of set_config that may run any number of times. The reader is on the name.</summary>
     internal static void ReadCall(SqlReader reader, ref FactsBuilder facts)
     {
-        if (reader.Read() && reader.IsSymbol('('))
-            facts.Setting(ReadArguments(ref reader, facts) with { IsUncertain = true });
-
         facts.Traits |= TextTraits.Primary;
+        if (!reader.Read() || !reader.IsSymbol('('))
+            return;
+
+        var value = reader;
+        var step = ReadArguments(ref reader, facts);
+        facts.Setting(step with { IsUncertain = true });
+
+        // NULL resets the setting. Its value does not show that, except that a custom setting is empty then.
+        ReadArgument(ref value, facts);
+        var lasts = step.IsLocal.TruthIn(default) != true;
+        if (lasts && step.Name.Text is { } name && !SettingNames.IsCustom(name) && value.IsBefore("null"u8))
+            facts.Add(StateEffects.AnySetting, $"resets {name}");
     }
 
     /// <summary>The reader is on this function of PostgreSQL. It ends on the opening parenthesis.</summary>
