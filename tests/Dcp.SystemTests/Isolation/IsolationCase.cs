@@ -12,8 +12,6 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
 {
     private readonly Random _random = new(Seed(way.Name, number));
     private readonly List<string> _story = [];
-    private Leaving? _leaving;
-    private int _longestText;
 
     /// <summary>Another client's look, which may have to wait for the server.</summary>
     private Task? _looking;
@@ -38,16 +36,25 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
 
     private async Task PlayAsync()
     {
-        var user = _random.Next(5) == 0 ? Users.Admin : Users.Trust;
+        // Policies do not apply to a superuser, so nothing would be left.
+        var user = _random.Next(5) == 0 && way.Name != "row_policy" ? Users.Admin : Users.Trust;
         var observer = await stage.ResidentAsync(user, _random.Next(100));
         await using var actor = await ConnectAsync(user);
         try
         {
+            // 0 breaks off, 1 and 2 end the connection, and the others stay.
+            var end = _random.Next(6);
+            var (preparations, requests) = Requests(mayJoin: end != 0);
+            foreach (var request in preparations)
+                await TellAsync(actor, request);
             for (var left = _random.Next(3); left > 0; left--)
-                await TellAsync(actor, Request.Query(Leaving.All[_random.Next(Leaving.NamedByClients)].Sql));
-            var before = await actor.ExpectedAsync(stage.Names);
-            var end = _random.Next(4);
-            var requests = Requests();
+            {
+                // Nor do triggers and rules run for a replica.
+                var own = Leaving.All[_random.Next(Leaving.NamedByClients)];
+                if (!way.Hidden || own.Setting != "session_replication_role")
+                    await TellAsync(actor, Request.Query(own.Sql));
+            }
+
             var sent = end == 0 ? _random.Next(requests.Count) : requests.Count;
             var waits = _random.Next(2) == 0;
             foreach (var request in requests.Take(sent))
@@ -60,8 +67,8 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
 
             if (end == 0)
                 await BreakOffAsync(actor, requests[sent]);
-            else if (end == 1)
-                await StayAsync(actor, before, observer, user);
+            else if (end > 2)
+                await StayAsync(actor, observer, user);
             else
                 await LeaveAsync(actor, politely: end == 2);
         }
@@ -89,7 +96,8 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
         );
     }
 
-    private IReadOnlyList<Request> Requests()
+    /// <param name="mayJoin">The preparations may be part of the requests, because both twins will get all.</param>
+    private (Request[] Preparations, IReadOnlyList<Request> Requests) Requests(bool mayJoin)
     {
         var i = _random.Next(way.SettingsOnly ? Leaving.Settings : Leaving.All.Length);
         var leaving = Leaving.All[i];
@@ -103,10 +111,12 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
 
         if (way.Hidden)
             _story.Add($"(by way of {way}, what follows does this: {leaving.Sql})");
-        var sql = Spelling.Any(_random, way.Sql(leaving, i));
-        _leaving = leaving;
-        _longestText = sql.Length;
-        return Telling.Any(_random, way, leaving, sql);
+        string[] all = [.. way.Statements(leaving, i).Select(sql => Spelling.Any(_random, sql))];
+        var earlier = mayJoin ? _random.Next(all.Length) : all.Length - 1;
+        return (
+            [.. all[..earlier].Select(sql => Request.Query(sql) with { Story = Spelling.Shorten(sql) })],
+            Telling.Any(_random, way, leaving, all[earlier..])
+        );
     }
 
     private async Task TellAsync(Twins actor, Request request)
@@ -138,7 +148,7 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
     /// The client stays idle while the other one looks. If it keeps its server, the other one has to wait until it
     /// leaves.
     /// </summary>
-    private async Task StayAsync(Twins actor, Look before, Twins observer, string user)
+    private async Task StayAsync(Twins actor, Twins observer, string user)
     {
         if (actor.Direct.IsInTransaction)
             await TellAsync(actor, Request.Query("rollback"));
@@ -150,13 +160,7 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
             await _looking;
 
         var seen = await Look.TakeAsync(actor.Pooled, stage.Names);
-        var own = seen.AgainstOwn(
-            before,
-            await actor.ExpectedAsync(stage.Names),
-            stage.Fresh(user),
-            _leaving!.TakesAway,
-            thing => Promise.MayBeLost(thing, way, _leaving, _longestText)
-        );
+        var own = seen.AgainstOwn(await actor.ExpectedAsync(stage.Names));
         Assert.True(own.Length == 0, $"  and sees of its own session afterwards:\n{own}");
         await LeaveAsync(actor, politely: true);
     }

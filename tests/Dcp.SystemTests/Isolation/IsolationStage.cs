@@ -18,6 +18,11 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
     private string _direct = "";
     private PoolerProcess? _pooler;
     private RawClient? _console;
+    private IsolationStage? _quiet;
+    private int _findings;
+
+    /// <summary>The shop lacks <see cref="Shop.Nameless"/>.</summary>
+    private bool _isQuiet;
 
     /// <summary>Number of custom settings with a fresh name so far.</summary>
     public int Names { get; private set; }
@@ -31,8 +36,7 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
         _direct = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(_direct, Users.Admin))
         {
-            await admin.ExecuteAsync(Shop.Roles(Users.Trust));
-            await admin.ExecuteAsync(Shop.Schema);
+            await admin.ExecuteAsync(_isQuiet ? Shop.Schema : Shop.Roles(Users.Trust) + Shop.Schema + Shop.Nameless);
         }
 
         // A copy, so that both have the same numbers for everything.
@@ -64,6 +68,7 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        await using var quiet = _quiet;
         foreach (var twins in _residents.Values.SelectMany(all => all))
             await twins.DisposeAsync();
         foreach (var client in _kept.Values.SelectMany(all => all))
@@ -71,6 +76,53 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
         _console?.Dispose();
         if (_pooler is not null)
             await _pooler.DisposeAsync();
+    }
+
+    /// <summary>The stage for a way: if possible, one on which plain statements count as harmless.</summary>
+    internal async Task<IsolationStage> ForAsync(Way way)
+    {
+        if (way.IsNameless)
+            return this;
+        if (_quiet is null)
+        {
+            _quiet = new(postgres) { _isQuiet = true };
+            await _quiet.InitializeAsync();
+        }
+
+        await _quiet.WaitForTrustAsync();
+        return _quiet;
+    }
+
+    /// <summary>Waits until the pooler has read the catalogue, so that a plain query costs no question.</summary>
+    private async Task WaitForTrustAsync()
+    {
+        if (_console is null)
+            return;
+        using var client = await NewcomerAsync(Users.Trust);
+        for (var tries = 0; ; tries++)
+        {
+            var before = await _console.AskAsync("SHOW STATE_CAUSES");
+            // The second query waits for the question after the first one.
+            await client.AskAsync("select id as probe from orders");
+            await client.AskAsync("select id as probe from orders");
+            var after = await _console.AskAsync("SHOW STATE_CAUSES");
+            if (!after.Except(before).Any(line => line.Contains("probe", StringComparison.Ordinal)))
+                return;
+            Assert.True(tries < 600, $"The pooler doubts a plain query:\n{string.Join('\n', after)}");
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+        }
+    }
+
+    /// <summary>The audit's findings since the last call. It cleans what it finds, so no client may see that.</summary>
+    internal string[] TakeFindings()
+    {
+        var all = (_pooler?.Log ?? "").Split('\n');
+        string[] found =
+        [
+            .. all.Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Skip(_findings),
+        ];
+        _findings += found.Length;
+        return found;
     }
 
     internal string FreshName() => $"app.fresh{++Names}";

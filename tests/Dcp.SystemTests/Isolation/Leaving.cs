@@ -15,14 +15,6 @@ internal sealed record Leaving(string Sql)
     /// <summary>A setting that no module has defined, as applications use them for tenants.</summary>
     public bool IsCustom => Setting?.Contains('.') == true;
 
-    /// <summary>The statement removes some of the client's own state instead.</summary>
-    public bool TakesAway =>
-        Setting is null
-        && (
-            Sql.Split(' ')[0] is "reset" or "deallocate" or "discard" or "unlisten"
-            || Sql.EndsWith(" to default", StringComparison.Ordinal)
-        );
-
     /// <summary>The statement for a function's body. PL/pgSQL requires <c>perform</c> if rows are discarded.</summary>
     public string InFunction => Sql.StartsWith("select ", StringComparison.Ordinal) ? $"perform {Sql[7..]}" : Sql;
 
@@ -65,6 +57,9 @@ internal sealed record Leaving(string Sql)
         // These remove state instead of leaving it: the client's own, and no other client's.
         new("reset work_mem"),
         new("reset all"),
+        new("reset app.user_id"),
+        new("reset timezone"),
+        new("select set_config('work_mem', null, false)"),
         new("set search_path to default"),
         new("deallocate all"),
         new("discard all"),

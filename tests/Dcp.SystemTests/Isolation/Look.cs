@@ -55,33 +55,14 @@ internal sealed class Look
             )
         );
 
-    /// <summary>
-    /// The same for the client itself, which may have lost some state: each item that it has changed may have its
-    /// present value, its former one, or that of a new session. Any other value would be another client's.
-    /// </summary>
-    /// <param name="takenAway">The client has reset its session: the values from its startup packet may be
-    /// missing.</param>
-    /// <param name="mayBeLost">Given the thing, as it is called before the <c>=</c> of its line.</param>
-    public string AgainstOwn(Look before, Look now, Look fresh, bool takenAway, Predicate<string> mayBeLost)
+    /// <summary>The same for the client itself, which may only lose what the <see cref="Promise"/> allows.</summary>
+    public string AgainstOwn(Look expected)
     {
-        var changed = before.ThingsOtherThan(now).Concat(takenAway ? before.ThingsOtherThan(fresh) : []);
-        HashSet<string> lost = [.. changed.Where(thing => mayBeLost(thing))];
-        HashSet<string> own = [.. before._lines, .. now._lines, .. fresh._lines];
-        // What ordinary statements say follows from the settings.
-        Look seen = new(
-            _lines.Where(line =>
-                !(lost.Contains(Thing(line)) && own.Contains(line)) && !(lost.Count > 0 && IsOrdinary(line))
-            )
-        );
-        return seen.Against(
-            new(now._lines.Where(line => !lost.Contains(Thing(line)) && !(lost.Count > 0 && IsOrdinary(line))))
-        );
+        HashSet<string> lost = [.. _lines.Where(Promise.IsAllowedLoss).Select(Thing)];
+        return Without(lost).Against(expected.Without(lost));
     }
 
-    private IEnumerable<string> ThingsOtherThan(Look other) =>
-        _lines.Except(other._lines).Concat(other._lines.Except(_lines)).Select(Thing);
-
-    private static bool IsOrdinary(string line) => line.StartsWith("an ordinary ", StringComparison.Ordinal);
+    private Look Without(HashSet<string> things) => new(_lines.Where(line => !things.Contains(Thing(line))));
 
     /// <summary>
     /// Parameters that the database reports are given back by a pooler with SET: their values count, not where these

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Isolation;
 
@@ -7,10 +8,50 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 internal static class Shop
 {
+    /// <summary>Number of harmless functions that clients replace, one after the other.</summary>
+    public const int Spares = 40;
+
     /// <summary>Roles belong to the whole server: one test class makes them.</summary>
     public static string Roles(string user) => $"create role shop_member; grant shop_member to {user};";
 
     public static string Schema { get; } = Write();
+
+    /// <summary>
+    /// Operators, casts and domains. Any statement may run their functions without a name, so with them the pooler
+    /// doubts every statement, and a gap in its reading of SQL would not show.
+    /// </summary>
+    public static string Nameless { get; } = string.Concat(Enumerable.Range(0, Leaving.All.Length).Select(NamelessOf));
+
+    /// <summary>A name of 63 bytes, after which PostgreSQL ignores the rest.</summary>
+    public static string LongName(int i) => $"long{i}".PadRight(63, 'g');
+
+    private static string NamelessOf(int i) =>
+        $"""
+            create domain shop.domain{i} as int check (shop.f{i}() = 1);
+            create type shop.type{i} as (id int);
+            create function shop.plus{i}(shop.type{i}, int) returns int language sql as $f$ select shop.f{i}() $f$;
+            create operator shop.+ (leftarg = shop.type{i}, rightarg = int, function = shop.plus{i});
+            create function shop.cast{i}(shop.type{i}) returns int language sql as $f$ select shop.f{i}() $f$;
+            create cast (shop.type{i} as int) with function shop.cast{i}(shop.type{i});
+
+            """;
+
+    private static string Spare(int i) =>
+        $"""
+            create function shop.spare{i}() returns int language sql as 'select 1';
+            alter function shop.spare{i} owner to {Users.Trust};
+            create function shop.spare{i}_caller() returns int language sql as 'select shop.spare{i}()';
+            create view shop.spare{i}_view as select shop.spare{i}();
+            create table shop.spare{i}_table(id int default shop.spare{i}());
+
+            """;
+
+    private static string Bodies(Leaving leaving, int i) =>
+        string.Concat(
+            from body in Body.All
+            where leaving.Setting is not null || !body.SettingsOnly
+            select $"create function shop.{body.Name}{i}() returns int language plpgsql as $f$ {body.Open(leaving)} return 1; end $f$;"
+        );
 
     private static string Write()
     {
@@ -28,7 +69,9 @@ internal static class Shop
             """
         );
         for (var i = 0; i < Leaving.All.Length; i++)
-            sql.Append(Objects(Leaving.All[i], i));
+            sql.Append(Objects(Leaving.All[i], i)).Append(Bodies(Leaving.All[i], i));
+        for (var i = 0; i < Spares; i++)
+            sql.Append(Spare(i));
         return sql.Append(
                 """
                 grant all on schema public, shop, elsewhere to public;
@@ -64,16 +107,18 @@ internal static class Shop
             create rule w as on insert to shop.r{i} do also select shop.f{i}();
             create table shop.b{i}(id int, done int default shop.f{i}());
             create table shop.c{i}(id int check (shop.f{i}() = 1));
-            create domain shop.domain{i} as int check (shop.f{i}() = 1);
             create table shop.e{i}(id int);
             insert into shop.e{i} values (1);
             alter table shop.e{i} enable row level security;
             create policy w on shop.e{i} using (shop.f{i}() = 1);
-            create type shop.type{i} as (id int);
-            create function shop.plus{i}(shop.type{i}, int) returns int language sql as $f$ select shop.f{i}() $f$;
-            create operator shop.+ (leftarg = shop.type{i}, rightarg = int, function = shop.plus{i});
-            create function shop.cast{i}(shop.type{i}) returns int language sql as $f$ select shop.f{i}() $f$;
-            create cast (shop.type{i} as int) with function shop.cast{i}(shop.type{i});
+            create function shop.clause{i}() returns int language plpgsql set work_mem = '9MB' set app.user_id = 9 as $f$ begin {leaving.InFunction}; return 1; end $f$;
+            create procedure shop.commits{i}() language plpgsql as $f$ begin {leaving.InFunction}; commit; raise 'too late'; end $f$;
+            create function shop.defaulted{i}(a int = shop.f{i}()) returns int language sql as 'select a';
+            create function public.dotted{i}(int) returns int return shop.f{i}();
+            create function shop.{LongName(i)}() returns int return shop.f{i}();
+            create function shop."Größe; {i}"() returns int return shop.f{i}();
+            create table shop.deferred{i}(id int);
+            create constraint trigger w after insert on shop.deferred{i} initially deferred for each row execute function shop.w{i}();
             create function shop.step{i}(int, int) returns int language sql as $f$ select shop.f{i}() $f$;
             create aggregate shop.g{i}(int) (sfunc = shop.step{i}, stype = int);
 

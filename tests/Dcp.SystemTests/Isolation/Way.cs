@@ -5,10 +5,7 @@ namespace Dcp.SystemTests.Isolation;
 /// <see cref="Shop"/> has made objects.</param>
 internal sealed record Way(string Name, Func<Leaving, int, string> Sql)
 {
-    /// <summary>
-    /// The statement's text does not show its effect. docs/transaction-pooling.md, "Limits": the client itself may lose
-    /// such state, unless it is a parameter that the database reports. No other client may ever get it.
-    /// </summary>
+    /// <summary>The statement's text does not show its effect, which is fixed in the objects of the shop.</summary>
     public bool Hidden { get; init; } = true;
 
     /// <summary>For settings only.</summary>
@@ -19,7 +16,22 @@ internal sealed record Way(string Name, Func<Leaving, int, string> Sql)
     /// </summary>
     public WayMessage Message { get; init; }
 
-    private static int s_tables;
+    /// <summary>The name and the value of the setting are parameters of a Bind.</summary>
+    public bool Binds { get; init; }
+
+    /// <summary>The way needs an operator, a cast or a domain. See <see cref="Shop.Nameless"/>.</summary>
+    public bool IsNameless { get; init; }
+
+    /// <summary>Number of random cases in a quick run. Ways that differ little from others have fewer.</summary>
+    public int Cases { get; init; } = 12;
+
+    /// <summary>Separates the statements that prepare a way from each other, and from its last statement.</summary>
+    private const string Then = "\n;";
+
+    private const int FewCases = 3;
+
+    private static int s_objects;
+    private static int s_spares;
 
     /// <summary>Plain statements, with any names and values.</summary>
     public static Way Plain { get; } = new("statement", (leaving, _) => leaving.Sql) { Hidden = false };
@@ -46,10 +58,10 @@ internal sealed record Way(string Name, Func<Leaving, int, string> Sql)
         new("rule", (_, i) => $"insert into shop.r{i} values (1)"),
         new("column_default", (_, i) => $"insert into shop.b{i} (id) values (1)"),
         new("check_constraint", (_, i) => $"insert into shop.c{i} values (1)"),
-        new("domain", (_, i) => $"select 1::shop.domain{i}"),
+        new("domain", (_, i) => $"select 1::shop.domain{i}") { IsNameless = true },
         new("row_policy", (_, i) => $"select * from shop.e{i}"),
-        new("operator", (_, i) => $"select row(1)::shop.type{i} operator(shop.+) 1"),
-        new("cast", (_, i) => $"select (row(1)::shop.type{i})::int"),
+        new("operator", (_, i) => $"select row(1)::shop.type{i} operator(shop.+) 1") { IsNameless = true },
+        new("cast", (_, i) => $"select (row(1)::shop.type{i})::int") { IsNameless = true },
         new("aggregate", (_, i) => $"select shop.g{i}(k) from generate_series(1, 2) k"),
         new("update_pg_settings", (leaving, _) =>
             $"update pg_settings set setting = '{leaving.Value}' where name ilike '{leaving.Setting}'"
@@ -60,9 +72,7 @@ internal sealed record Way(string Name, Func<Leaving, int, string> Sql)
         new("copy_out", (_, i) => $"copy (select shop.f{i}()) to stdout"),
         new("copy_in", (_, i) => $"copy shop.a{i} from stdin") { Message = WayMessage.CopyData },
         new("explain_analyze", (_, i) => $"explain (analyze, costs off, timing off, summary off) select shop.f{i}()"),
-        new("create_table_as", (_, i) =>
-            $"create table shop.made{Interlocked.Increment(ref s_tables)} as select shop.f{i}()"
-        ),
+        new("create_table_as", (_, i) => $"create table shop.NEW as select shop.f{i}()"),
         new("with_query", (_, i) => $"with done as materialized (select shop.f{i}()) select * from done"),
         new("returning", (_, i) => $"insert into shop.plain values (1) returning shop.f{i}()"),
         new("order_by", (_, i) => $"select 1 order by shop.f{i}()"),
@@ -71,7 +81,132 @@ internal sealed record Way(string Name, Func<Leaving, int, string> Sql)
             SettingsOnly = true,
             Message = WayMessage.FunctionCall,
         },
+        .. Others().Concat(Bodies()).Concat(Changes()).Select(way => way with { Cases = FewCases }),
     ];
 
+    /// <summary>The statements that prepare the way, and last the one that leaves something.</summary>
+    public string[] Statements(Leaving leaving, int i)
+    {
+        var sql = Sql(leaving, i)
+            .Replace("NEW", $"made{Interlocked.Increment(ref s_objects)}", StringComparison.Ordinal);
+        if (sql.Contains("SPARE", StringComparison.Ordinal))
+            sql = sql.Replace(
+                "SPARE",
+                $"spare{Interlocked.Increment(ref s_spares) % Shop.Spares}",
+                StringComparison.Ordinal
+            );
+        return sql.Split(Then);
+    }
+
     public override string ToString() => Name;
+
+    private static Way[] Others() =>
+        [
+            new("set_clause", (_, i) => $"select shop.clause{i}()"),
+            new("commit_and_failure", (_, i) => $"call shop.commits{i}()"),
+            new("argument_default", (_, i) => $"select shop.defaulted{i}()"),
+            new("deferred_trigger", (_, i) => $"insert into shop.deferred{i} values (1)"),
+            new("call_by_dot", (_, i) => $"select (1).dotted{i}"),
+            new("name_that_is_cut", (_, i) => $"select shop.{Shop.LongName(i)}_and_more()"),
+            new("name_in_quotes", (_, i) => $"select shop.\"Größe; {i}\"()"),
+            new("explain_analyze_insert", (_, i) =>
+                $"explain (analyze, costs off, timing off, summary off) insert into shop.b{i} (id) values (1)"
+            ),
+            new("sql_prepare", (_, i) => $"prepare NEW as select shop.f{i}() + 1{Then}execute NEW"),
+            new("bound_values", (one, _) => $"select set_config('{one.Setting}', '{one.Value}', false)")
+            {
+                Hidden = false,
+                SettingsOnly = true,
+                Binds = true,
+            },
+        ];
+
+    private static IEnumerable<Way> Bodies() =>
+        Body.All.SelectMany<Body, Way>(body =>
+            [
+                new(body.Name, (_, i) => $"select shop.{body.Name}{i}()") { SettingsOnly = body.SettingsOnly },
+                new($"{body.Name}_in_do_block", (one, _) => $"do $$ {body.Open(one)} end $$")
+                {
+                    SettingsOnly = body.SettingsOnly,
+                    Hidden = false,
+                },
+            ]
+        );
+
+    /// <summary>Ways through objects that the client has only just created, replaced or renamed.</summary>
+    private static Way[] Changes() =>
+        [
+            Defining("new_function", "function shop.NEW() returns int", "select shop.NEW()"),
+            Defining("new_procedure", "procedure shop.NEW()", "call shop.NEW()"),
+            Defining("replaced_function", "function shop.SPARE() returns int", "select shop.SPARE()"),
+            Defining("replaced_in_function", "function shop.SPARE() returns int", "select shop.SPARE_caller()"),
+            Defining("replaced_in_view", "function shop.SPARE() returns int", "table shop.SPARE_view"),
+            Defining(
+                "replaced_in_default",
+                "function shop.SPARE() returns int",
+                "insert into shop.SPARE_table default values"
+            ),
+            Steps(
+                "atomic_function",
+                "create function shop.NEW() returns int begin atomic select 1; select shop.f#(); end",
+                "select shop.NEW()"
+            ),
+            Steps("new_view", "create view shop.NEW as select shop.f#()", "table shop.NEW"),
+            Steps(
+                "replaced_view",
+                "create view shop.NEW as select 1 as a",
+                "create view shop.NEW_outer as table shop.NEW",
+                "create or replace view shop.NEW as select shop.f#() as a",
+                "table shop.NEW_outer"
+            ),
+            Steps(
+                "new_trigger",
+                "create table shop.NEW(id int)",
+                "create trigger w before insert on shop.NEW for each row execute function shop.w#()",
+                "insert into shop.NEW values (1)"
+            ),
+            Steps(
+                "new_default",
+                "create table shop.NEW(id int)",
+                "alter table shop.NEW alter id set default shop.f#()",
+                "insert into shop.NEW default values"
+            ),
+            Steps(
+                "copied_default",
+                "create table shop.NEW(like shop.b# including all)",
+                "insert into shop.NEW values (1)"
+            ),
+            Steps(
+                "renamed_function",
+                "create function shop.NEW() returns int return shop.f#()",
+                "alter function shop.NEW rename to NEW_later",
+                "select shop.NEW_later()"
+            ),
+            Steps(
+                "renamed_view",
+                "create view shop.NEW as table shop.v#",
+                "alter view shop.NEW rename to NEW_later",
+                "table shop.NEW_later"
+            ),
+            Steps(
+                "view_from_do_block",
+                "do $$ begin execute format('create view shop.%I as table shop.v#', 'NEW'); end $$",
+                "table shop.NEW"
+            ),
+        ];
+
+    private static Way Defining(string name, string routine, string use)
+    {
+        var end = routine.StartsWith("function", StringComparison.Ordinal) ? "return 1; end" : "end";
+        return new(name, (one, _) =>
+            $"create or replace {routine} language plpgsql as $$ begin {one.InFunction}; {end} $${Then}{use}"
+        )
+        {
+            Hidden = false,
+        };
+    }
+
+    /// <param name="steps">Statements in which <c>#</c> stands for the number of the shop's objects.</param>
+    private static Way Steps(string name, params string[] steps) =>
+        new(name, (_, i) => string.Join(Then, steps).Replace("#", $"{i}", StringComparison.Ordinal));
 }

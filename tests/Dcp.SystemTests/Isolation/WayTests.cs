@@ -10,7 +10,7 @@ public sealed class WayTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync(Shop.Schema);
+            await admin.ExecuteAsync(Shop.Schema + Shop.Nameless);
         using var client = await RawClient.LogInAsync(postgres.Port, database, Users.Trust);
         var fresh = await Look.TakeAsync(client, 0);
         List<string> idle = [];
@@ -19,7 +19,9 @@ public sealed class WayTests(PostgresFixture postgres)
             foreach (var leaving in Leaving.Samples.Where(leaving => leaving.Setting is not null || !way.SettingsOnly))
             {
                 var answer = await client.AskAsync(Telling.Simply(way, leaving, Leaving.All.IndexOf(leaving)));
-                if ((await Look.TakeAsync(client, 0)).Against(fresh).Length == 0)
+                var look = await Look.TakeAsync(client, 0);
+                var mark = leaving.Setting is null ? "advisory lock" : $"{leaving.Setting} = ";
+                if (!look.Against(fresh).Contains(mark, StringComparison.Ordinal))
                     idle.Add($"{way}, {leaving.Sql}: {string.Join(", ", answer)}");
                 Assert.Empty(await client.AskAsync("discard all"));
             }
