@@ -98,7 +98,7 @@ internal sealed class Look
             union all select 'advisory lock ' || pg_catalog.concat_ws(' ', classid, objid, objsubid) || ' = ' || mode from pg_catalog.pg_locks where locktype = 'advisory' and pid = pg_catalog.pg_backend_pid()
             union all select 'cursor ' || name || ' = ' || statement from pg_catalog.pg_cursors where is_holdable
             union all select 'channel ' || name || ' = listening' from pg_catalog.pg_listening_channels() name
-            union all select 'prepared ' || name || ' = ' || coalesce(substring(statement from '(?i)prepare.*[+] 1'), statement) || parameter_types::text from pg_catalog.pg_prepared_statements where from_sql
+            union all select 'prepared ' || name || ' = ' || coalesce(substring(statement from '(?i)prepare[^+]*[+][^1]*1'), statement) || parameter_types::text from pg_catalog.pg_prepared_statements where from_sql
             union all select 'temporary ' || relname || ' = ' || relkind::text from pg_catalog.pg_class where relnamespace = pg_catalog.pg_my_temp_schema()
             union all select 'temporary function ' || proname || ' = ' || prosrc from pg_catalog.pg_proc where pronamespace = pg_catalog.pg_my_temp_schema()
             """

@@ -63,11 +63,13 @@ internal static class Telling
     public static IReadOnlyList<Request> Any(Random random, Way way, Leaving leaving, string[] statements)
     {
         var (rules, decoy) = s_dialects[random.Next(s_dialects.Length)];
+        // In a failed transaction, dcp answers the Bind of a statement that code has deallocated with 25P02, not 26000.
+        var mostRuns = leaving.Sql == "deallocate all" && way != Way.Plain ? 1 : 3;
         var alone =
             way.Message == WayMessage.FunctionCall ? Call(leaving)
             : way.Binds ? Bound(random, leaving)
             : statements.Length > 1 ? Several(random, statements)
-            : Statement(random, statements[0], decoy, way.Message == WayMessage.CopyData);
+            : Statement(random, statements[0], decoy, way.Message == WayMessage.CopyData, mostRuns);
         Request[] all = random.Next(20) switch
         {
             0 or 1 or 2 or 3 => [s_begin, alone, s_commit],
@@ -171,7 +173,7 @@ internal static class Telling
         );
     }
 
-    private static Request Statement(Random random, string sql, string decoy, bool copies)
+    private static Request Statement(Random random, string sql, string decoy, bool copies, int mostRuns)
     {
         Action<IBufferWriter<byte>>[] data = copies ? [Say.CopyData("1\n"), Say.CopyDone] : [];
         var story = Spelling.Shorten(sql);
@@ -191,7 +193,7 @@ internal static class Telling
                 );
             case 3 or 4:
                 var name = $"mine{random.Next(100).ToString(CultureInfo.InvariantCulture)}";
-                var runs = random.Next(1, 4);
+                var runs = random.Next(1, mostRuns + 1);
                 Action<IBufferWriter<byte>>[] run = [Say.Bind(name), Say.Execute, .. data, Say.Sync];
                 return Request.Of(
                     $"prepared statement, run {runs} times: {story}",
