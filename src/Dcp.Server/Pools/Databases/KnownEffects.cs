@@ -41,6 +41,7 @@ internal sealed class KnownEffects
 
     private volatile KnownNames _names;
     private volatile bool _isStale = true;
+    private volatile bool _knowsSettings;
     private long _readings;
     private long _lookAt;
     private long _soonest;
@@ -52,6 +53,9 @@ internal sealed class KnownEffects
 
     /// <summary>The custom settings that the database's clients and functions have named.</summary>
     internal CustomNames Custom { get; } = new();
+
+    /// <summary><see cref="Custom"/> has the settings of the functions that existed at some time.</summary>
+    internal bool KnowsSettings => _knowsSettings;
 
     /// <summary>No server has been asked.</summary>
     internal bool IsUnknown => Volatile.Read(ref _readings) == 0;
@@ -84,15 +88,37 @@ internal sealed class KnownEffects
     }
 
     /// <summary>Notes names that a client has called, and that the last reading did not have.</summary>
-    internal void Missed(ulong[] keys)
+    /// <returns>True if one of them is new.</returns>
+    internal bool Missed(ulong[] keys)
     {
+        bool isNew;
         lock (_gate)
         {
-            if (_missed.Count < MostAbsent)
+            var before = _missed.Count;
+            if (before < MostAbsent)
                 _missed.UnionWith(keys);
+
+            isNew = _missed.Count > before;
         }
 
         LookSoon();
+        return isNew;
+    }
+
+    /// <summary>
+    /// Looks for custom settings in functions that no reading has seen. No query lists these settings, so a client
+    /// would lose one whose name is unknown. The server is in sync and the caller's.
+    /// </summary>
+    internal async Task GuessSettingsAsync(ServerConnection server)
+    {
+        var answer = await ServerQuery.AskAsync(server, SchemaQuestion.CustomSettings);
+        foreach (var row in answer.Rows)
+        {
+            if (row is [{ } name])
+                Custom.Add(name);
+        }
+
+        _knowsSettings |= server.IsUsable;
     }
 
     /// <summary>Makes the next reading due as soon as the pause after the last one allows.</summary>
@@ -201,6 +227,7 @@ internal sealed class KnownEffects
                 names = With(names, change);
 
             _names = names;
+            _knowsSettings = true;
             return true;
         }
     }

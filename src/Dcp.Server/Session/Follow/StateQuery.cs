@@ -53,6 +53,9 @@ internal static class StateQuery
             (answer, error) = await AskAsync(session, server, plan);
         }
 
+        if (error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false })
+            (plan, answer, error) = await WithNewNamesAsync(session, server, plan, answer);
+
         var hash = answer.Fingerprint;
         if (error is null && hash is not null && server.Pool.Listings.IsUnchanged(state.Cause, hash, server.Parameters))
             about &= ~StateEffects.Settings;
@@ -93,6 +96,23 @@ internal static class StateQuery
             return await DropAsync(session, server);
 
         return !state.IsPinned || IsPrepared(session, server) || await Prepare.RunAsync(session);
+    }
+
+    /// <summary>Asks again if functions that dcp has not read name further custom settings.</summary>
+    private static async Task<(Plan, StateAnswer, ErrorFields?)> WithNewNamesAsync(
+        ClientSession session,
+        ServerConnection server,
+        Plan plan,
+        StateAnswer answer
+    )
+    {
+        await server.Pool.Database.Effects.GuessSettingsAsync(server);
+        var again = PlanOf(session, server);
+        if (!server.IsUsable || ReferenceEquals(again.Question, plan.Question))
+            return (plan, answer, null);
+
+        var (second, error) = await AskAsync(session, server, again);
+        return (again, second, error);
     }
 
     /// <summary>Gives the answer all settings: from the ledger, or from a list if the answer leaves a doubt.</summary>

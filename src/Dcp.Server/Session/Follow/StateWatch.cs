@@ -43,6 +43,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
 
     private SchemaChanges? _changes;
     private bool _hasUnread;
+    private bool _callsNew;
     private bool _changesSchema;
 
     /// <summary>A statement of the lease explains why the server reports a changed setting.</summary>
@@ -225,6 +226,14 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
             : _ofTemporary | (seen & passed);
     }
 
+    /// <summary>Since the last call, a function may have run whose text dcp has not seen.</summary>
+    internal bool TakeUnseenCall()
+    {
+        var result = _callsNew || !Known.KnowsSettings;
+        _callsNew = false;
+        return result && (Seen & StateEffects.Unknown) != 0;
+    }
+
     /// <summary>
     /// Gives up following the session. The server is the client's own from now on, and closed after it.
     /// </summary>
@@ -347,7 +356,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
             _changes = Known.Touch(_changes, change);
 
         if (details.Unknown.Length > 0)
-            Known.Missed(details.Unknown);
+            _callsNew |= Known.Missed(details.Unknown);
     }
 
     private StateEffects Note(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasEntries)

@@ -16,6 +16,15 @@ internal static class SchemaQuestion
         + "SET LOCAL max_parallel_workers_per_gather=0;";
 
     /// <summary>
+    /// The custom settings that functions seem to change, for the time until a reading tells exactly.
+    /// </summary>
+    internal const string CustomSettings =
+        Begin
+        + "SELECT DISTINCT (regexp_matches(prosrc,'(?:set_config[[:space:]]*[(][[:space:]]*''+|[[:<:]]set[[:space:]]+"
+        + "(?:session[[:space:]]+)?\"?)([a-z_][a-z0-9_]*[.][a-z0-9_.]*[a-z0-9_])','gi'))[1] "
+        + $"FROM pg_proc WHERE oid>={Own} AND prosrc ILIKE '%set%'";
+
+    /// <summary>
     /// Letters that describe a function. <c>s</c>: it is in C and only serves a trigger, a type or an index.
     /// <c>r</c>: its one argument may be a row, so it can be written as a column.
     /// </summary>
