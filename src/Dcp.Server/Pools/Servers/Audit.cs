@@ -30,7 +30,7 @@ internal static class Audit
     {
         var pool = server.Pool;
         pool.AuditAt = NextAt(server.Reactor, pool.Settings);
-        var found = await FindAsync(server);
+        var (found, values) = await FindAsync(server);
         var name = $"{pool.Database.Name}/{pool.User.Name}";
         if (found.Count > 0 && server.IsUsable)
         {
@@ -38,9 +38,17 @@ internal static class Audit
                 return error;
 
             // Defaults of the role and the database are there after a cleaning too.
-            var lasting = await FindAsync(server);
+            var (lasting, _) = await FindAsync(server);
             pool.Listings.OfEverySession = [.. lasting.Union(pool.Listings.OfEverySession)];
             found.ExceptWith(lasting);
+
+            // After RESET and SET LOCAL in one transaction, PostgreSQL lists a default as the session's own.
+            var now = await AskAsync(server, StateEffects.None, [.. values.Keys]);
+            found.ExceptWith(
+                from setting in now.Settings
+                where values.GetValueOrDefault(setting.Key) == setting.Value
+                select $"setting {setting.Key}"
+            );
         }
 
         if (found.Count == 0)
@@ -59,15 +67,26 @@ internal static class Audit
         return server.IsUsable ? null : server.Loss;
     }
 
-    /// <summary>The state that dcp's record of the server lacks, in words. Empty if the server does not tell.</summary>
-    private static async Task<SortedSet<string>> FindAsync(ServerConnection server)
+    private static async Task<StateAnswer> AskAsync(
+        ServerConnection server,
+        StateEffects about,
+        IReadOnlyList<string> names
+    )
+    {
+        var answer = await ServerQuery.AskAsync(server, StateQuestion.Of(about, names, server.IsCockroach));
+        return new StateAnswer(answer.Error is null ? answer.Rows : []);
+    }
+
+    /// <summary>
+    /// The state that dcp's record of the server lacks, in words, and the values of its settings. Empty if the server
+    /// does not tell.
+    /// </summary>
+    private static async Task<(SortedSet<string> Found, Dictionary<string, string> Values)> FindAsync(
+        ServerConnection server
+    )
     {
         var database = server.Pool.Database;
-        var rows = await ServerQuery.AskAsync(
-            server,
-            StateQuestion.Of(StateEffects.Leaves, database.Effects.Custom.All, server.IsCockroach)
-        );
-        StateAnswer answer = new(rows.Error is null ? rows.Rows : []);
+        var answer = await AskAsync(server, StateEffects.Leaves, database.Effects.Custom.All);
         SortedSet<string> found =
         [
             .. from setting in answer.Settings
@@ -88,6 +107,6 @@ internal static class Audit
             found.Add("listen");
 
         found.ExceptWith(server.Pool.Listings.OfEverySession);
-        return found;
+        return (found, answer.Settings);
     }
 }
