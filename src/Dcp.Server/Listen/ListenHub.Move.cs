@@ -47,7 +47,7 @@ internal sealed partial class ListenHub
     private async Task<ServerConnection?> MoveAsync(ServerConnection old, HashSet<string> listened)
     {
         _moveFailedAt = Reactor.Clock.GetTimestamp();
-        var next = await old.Pool.OpenListeningAsync(_at, Encoding, Reactor);
+        var next = await ServerStart.OpenListeningAsync(old.Pool, _at, Encoding, Reactor);
         if (next is null)
             return null;
         var token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));

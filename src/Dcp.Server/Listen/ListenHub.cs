@@ -99,7 +99,7 @@ internal sealed partial class ListenHub
         {
             if (_failedAt is { } failed && Reactor.Elapsed(failed, Reactor.Clock.GetTimestamp()) < s_retry)
                 return;
-            var server = await pool.OpenListeningAsync(_at, Encoding, Reactor);
+            var server = await ServerStart.OpenListeningAsync(pool, _at, Encoding, Reactor);
             _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
             if (server is null)
                 return;

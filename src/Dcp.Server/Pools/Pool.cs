@@ -1,4 +1,3 @@
-using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
@@ -128,15 +127,6 @@ internal sealed partial class Pool
     /// <summary>The number of servers that clients use, or would use if there were more. Any thread.</summary>
     internal int Demand => UnderLock(static state => state.Demand);
 
-    /// <summary>The latencies of one kind, over all reactors. Any thread.</summary>
-    internal LatencyFigures LatenciesOf(LatencyKind kind)
-    {
-        LatencyFigures figures = new();
-        foreach (var counters in CountersByReactor)
-            counters.Latencies.AddTo(kind, figures);
-        return figures;
-    }
-
     /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
     internal GateMeter MeterGate() => _gate.Meter = new GateMeter();
 
@@ -239,13 +229,6 @@ internal sealed partial class Pool
         Steer();
         Grow();
     }
-
-    /// <summary>
-    /// Opens a connection for listening at this address. Null if that fails or the limits do not allow it; the log has
-    /// the reason. On <paramref name="reactor"/>.
-    /// </summary>
-    internal Task<ServerConnection?> OpenListeningAsync(EndPoint at, string encoding, Reactor reactor) =>
-        ServerStart.OpenListeningAsync(this, at, encoding, reactor);
 
     /// <summary>Forgets failed logins, because the host or login has changed. Any thread.</summary>
     internal void ForgetFailure()

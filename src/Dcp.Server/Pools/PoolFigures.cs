@@ -1,10 +1,20 @@
+using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Pools;
 
-/// <summary>Counts that the regular work needs of a pool. Any thread.</summary>
+/// <summary>Figures of a pool for its regular work and its reports. Any thread.</summary>
 internal static class PoolFigures
 {
+    /// <summary>The latencies of one kind, over all reactors.</summary>
+    internal static LatencyFigures LatenciesOf(this Pool pool, LatencyKind kind)
+    {
+        LatencyFigures figures = new();
+        foreach (var counters in pool.CountersByReactor)
+            counters.Latencies.AddTo(kind, figures);
+        return figures;
+    }
+
     /// <summary>The number of servers that are being closed because there are too many.</summary>
     internal static int CountBeingTrimmed(this Pool pool) =>
         pool.UnderLock(static state => state.Servers.Count(server => server.CloseNeeded == PoolReason.AboveShare));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Server.Metrics;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Shows;
 

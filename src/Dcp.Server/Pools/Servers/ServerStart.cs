@@ -27,7 +27,10 @@ internal static class ServerStart
     /// <summary>Starts the check query (server_check_query). Any thread.</summary>
     internal static void Check(ServerConnection server) => Run(server, () => CheckAsync(server));
 
-    /// <inheritdoc cref="Pool.OpenListeningAsync"/>
+    /// <summary>
+    /// Opens a connection for listening at this address. Null if that fails or the limits do not allow it; the log has
+    /// the reason. On <paramref name="reactor"/>.
+    /// </summary>
     internal static async Task<ServerConnection?> OpenListeningAsync(
         Pool pool,
         EndPoint at,

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
 using Dcp.Server.Metrics;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Web.Live;
 
