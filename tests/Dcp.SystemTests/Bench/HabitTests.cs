@@ -72,20 +72,28 @@ public sealed class HabitTests(PostgresFixture postgres)
         var script = Path.Combine(pooler.Directory, "habit.sql");
         await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
 
-        var result = await Tool.RunAsync(
-            "pgbench",
-            [
-                "-n",
-                $"-c{Clients}",
-                $"-t{Units}",
-                $"-M{habit.Mode}",
-                $"-f{script}",
-                .. Habit.Variables(scale: 1),
-                pooler.Conninfo(database, Users.Admin),
-            ]
-        );
+        async Task RunAsync(int units) =>
+            (
+                await Tool.RunAsync(
+                    "pgbench",
+                    [
+                        "-n",
+                        $"-c{Clients}",
+                        $"-t{units}",
+                        $"-M{habit.Mode}",
+                        $"-f{script}",
+                        .. Habit.Variables(scale: 1),
+                        pooler.Conninfo(database, Users.Admin),
+                    ]
+                )
+            ).EnsureSuccess();
 
-        result.EnsureSuccess();
+        // On a busy machine, the first reading of the catalogue is put off until after the first transactions.
+        await RunAsync(1);
+        relay.Take();
+
+        await RunAsync(Units);
+
         var (roundTrips, statements) = relay.Take();
         const int all = Clients * Units;
         Assert.InRange(roundTrips, all, (s_most[name].RoundTrips * all) + AtFirst);

@@ -44,6 +44,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         config.Settings["query_wait_timeout"] = "10";
         await using var pooler = await DcpProcess.StartAsync(config);
         using var observer = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        using var console = await RawClient.LogInAsync(pooler.Port, "pgbouncer", Users.Admin);
         using var twin = await RawClient.LogInAsync(postgres.Port, direct, Users.Trust);
         var fresh = await twin.AskAsync(s_look);
         List<string> differences = [];
@@ -57,7 +58,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
             {
                 await using Twins actor = new(await RawClient.LogInAsync(pooler.Port, "app", Users.Trust), twin, _ =>
                 { });
-                if (await PlayAsync(random, way, actor, observer, fresh) is { Length: > 0 } difference)
+                if (await PlayAsync(random, way, actor, observer, console, fresh) is { Length: > 0 } difference)
                     differences.Add($"{way}/{number}: {string.Join(" / ", actor.Story)}\n{difference}");
             }
         }
@@ -72,13 +73,14 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         Way way,
         Twins actor,
         RawClient observer,
+        RawClient console,
         List<string> fresh
     )
     {
         Leaving[] possible = [.. Leaving.All.Where(leaving => Exists(way, leaving))];
         var leaving = possible[random.Next(possible.Length)];
         var sql = Spelling.Any(random, way.Sql(leaving, Leaving.All.IndexOf(leaving)));
-        foreach (var request in Telling.Any(random, way, leaving, sql))
+        foreach (var request in Telling.Any(random, way, leaving, [sql], isPostgres: false))
         {
             if (await actor.TellAsync(request) is { Length: > 0 } answer)
                 return answer;
@@ -87,12 +89,14 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         if (actor.Direct.IsInTransaction)
             await actor.TellAsync(Request.Query("rollback"));
 
-        // A client with a cursor keeps the only server.
-        var keeps = leaving.Sql.StartsWith("declare", StringComparison.Ordinal);
-        var meanwhile = keeps ? fresh : await observer.AskAsync(s_look);
+        // A client with a cursor, or with a setting whose name dcp cannot read, keeps the only server.
+        var meanwhile = observer.AskAsync(s_look);
+        while (!meanwhile.IsCompleted && !await IsolationStage.IsPinnedAsync(console))
+            await Task.WhenAny(meanwhile, Task.Delay(5, TestContext.Current.CancellationToken));
+
         var own = await actor.TellAsync(Request.Query(s_look));
         await actor.Pooled.LeaveAsync();
-        var seen = meanwhile.Concat(await observer.AskAsync(s_look)).Except(fresh).ToArray();
+        var seen = (await meanwhile).Concat(await observer.AskAsync(s_look)).Except(fresh).ToArray();
         return seen.Length > 0 ? $"    another client sees: {string.Join(", ", seen)}" : own;
     }
 
@@ -102,13 +106,12 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
             ? s_settings.Contains(name)
             : way == Way.Plain && leaving.Sql.Split(' ') is ["declare" or "prepare", ..] or [_, "all"];
 
-    /// <summary>Two equal databases. A domain would put every statement in doubt, and so hide any gap.</summary>
+    /// <summary>Two equal databases.</summary>
     private async Task<(string Pooled, string Direct)> CreateShopsAsync()
     {
         var direct = await postgres.CreateDatabaseAsync();
-        var domains = string.Join(',', Enumerable.Range(0, Leaving.All.Length).Select(i => $"shop.domain{i}"));
         await using (var admin = await postgres.ConnectAsync(direct, Users.Admin))
-            await admin.ExecuteAsync($"{Shop.Schema} drop domain {domains}");
+            await admin.ExecuteAsync(Shop.Schema);
 
         await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
             await admin.ExecuteAsync($"create database {direct}_pooled template {direct}");

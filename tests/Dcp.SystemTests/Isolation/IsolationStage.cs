@@ -183,9 +183,11 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
     internal Look Fresh(string user) => _fresh[user];
 
     /// <summary>A client keeps the server, because it has left state there that cannot be moved.</summary>
-    internal async Task<bool> IsPinnedAsync() =>
-        _console is not null
-        && (await _console.AskAsync("SHOW CLIENTS")).Any(line =>
+    internal async Task<bool> IsPinnedAsync() => _console is not null && await IsPinnedAsync(_console);
+
+
+    internal static async Task<bool> IsPinnedAsync(RawClient console) =>
+        (await console.AskAsync("SHOW CLIENTS")).Any(line =>
             !line.EndsWith('|') && !line.EndsWith("|NULL", StringComparison.Ordinal)
         );
 

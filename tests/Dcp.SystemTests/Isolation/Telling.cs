@@ -60,9 +60,17 @@ internal static class Telling
 
     /// <summary>Requests that are sent one after the other.</summary>
     /// <param name="statements">The last one leaves something, and the others prepare it.</param>
-    public static IReadOnlyList<Request> Any(Random random, Way way, Leaving leaving, string[] statements)
+    /// <param name="isPostgres">The database has PostgreSQL's settings and encodings, which drivers' habits
+    /// use.</param>
+    public static IReadOnlyList<Request> Any(
+        Random random,
+        Way way,
+        Leaving leaving,
+        string[] statements,
+        bool isPostgres = true
+    )
     {
-        var (rules, decoy) = s_dialects[random.Next(s_dialects.Length)];
+        var (rules, decoy) = s_dialects[isPostgres ? random.Next(s_dialects.Length) : 0];
         // In a failed transaction, dcp answers the Bind of a statement that code has deallocated with 25P02, not 26000.
         var mostRuns = leaving.Sql == "deallocate all" && way != Way.Plain ? 1 : 3;
         var alone =
@@ -93,7 +101,7 @@ internal static class Telling
         };
         if (rules is not null)
             all = [Request.Query(rules), .. all];
-        if (random.Next(3) == 0)
+        if (isPostgres && random.Next(3) == 0)
             all = [.. all, .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Habit(random))];
         return random.Next(6) switch
         {

@@ -153,8 +153,21 @@ internal sealed class Pooling : IAsyncDisposable
 
         private static void Take(FrontendCode type, ReadOnlySpan<byte> body, ArrayBufferWriter<byte> answer)
         {
+            // A server is cleaned between logins with these messages.
+            if (type is FrontendCode.Parse or FrontendCode.Bind)
+                answer.Write<byte>([
+                    (byte)(type == FrontendCode.Parse ? BackendCode.ParseComplete : BackendCode.BindComplete),
+                    0,
+                    0,
+                    0,
+                    4,
+                ]);
+            else if (type == FrontendCode.Execute)
+                BackendMessages.WriteCommandComplete(answer, "SET");
+
             if (type != FrontendCode.Query)
                 return;
+
             var sql = Encoding.UTF8.GetString(body[..^1]);
 
             // An empty catalogue.
