@@ -58,6 +58,8 @@ internal sealed class SessionHost
     /// <summary>The prepared statements of all clients.</summary>
     internal StatementTable Statements { get; } = new();
 
+    internal Questions Questions { get; } = new();
+
     /// <summary>The statements that took most time on this reactor. Only there.</summary>
     internal StatementCosts CostsOn(Reactor reactor) => _costs[reactor.Index] ??= new StatementCosts(reactor);
 

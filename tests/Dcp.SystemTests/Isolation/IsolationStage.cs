@@ -185,7 +185,6 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
     /// <summary>A client keeps the server, because it has left state there that cannot be moved.</summary>
     internal async Task<bool> IsPinnedAsync() => _console is not null && await IsPinnedAsync(_console);
 
-
     internal static async Task<bool> IsPinnedAsync(RawClient console) =>
         (await console.AskAsync("SHOW CLIENTS")).Any(line =>
             !line.EndsWith('|') && !line.EndsWith("|NULL", StringComparison.Ordinal)

@@ -12,8 +12,7 @@ internal sealed class Catalogue
 
     private const string Volatile = "random nextval set_config pg_backend_pid pg_notify";
 
-    private static readonly BuiltIns s_builtIns = BuiltIns.Add(
-        "literal rows",
+    private static readonly BuiltIns s_builtIns = new(
         $"{Stable} {Volatile}"
             .Split(' ')
             .Select((name, id) => (string?[])["b", $"{id}", name, Volatile.Split(' ').Contains(name) ? "v" : "s", ""])

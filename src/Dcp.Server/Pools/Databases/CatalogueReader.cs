@@ -103,11 +103,12 @@ internal sealed class CatalogueReader
     )
     {
         var version = $"{server.WelcomeValue("server_version")} {variant}";
-        if (BuiltIns.Of(version) is { } known)
+        var versions = server.Pool.Set.BuiltIns;
+        if (versions.TryGetValue(version, out var known))
             return (known, null);
 
         var own = await AskAsync(server, server.IsCockroach ? CockroachSchema.BuiltIns : SchemaQuestion.BuiltIns);
-        return (own.Error is null ? BuiltIns.Add(version, own.Rows) : null, own.Error);
+        return (own.Error is null ? versions[version] = new BuiltIns(own.Rows) : null, own.Error);
     }
 
     /// <summary>Resets the last client's choice of a database and a time. The next client gets its own.</summary>

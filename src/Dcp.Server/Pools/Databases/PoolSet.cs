@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dcp.Net;
 using Dcp.Server.Metrics;
+using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire.Authentication;
 
@@ -16,6 +17,9 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     internal IReadOnlyList<Reactor> Reactors => reactors;
 
     internal PoolerLog Log => log;
+
+    /// <summary>The built-in functions of each version of the database that was seen. Any thread.</summary>
+    internal ConcurrentDictionary<string, BuiltIns> BuiltIns { get; } = new();
 
     internal Resolver Resolver => resolver;
 

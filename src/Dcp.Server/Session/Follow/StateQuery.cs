@@ -192,7 +192,7 @@ internal static class StateQuery
         if (hashed is not null)
             names = [.. names.Union(server.Pool.Listings.OfModules)];
 
-        return new Plan(about, asked, Question.Of(parts, names, server.IsCockroach, hashed), isPrepared);
+        return new Plan(about, asked, session.Host.Questions.Of(parts, names, server.IsCockroach, hashed), isPrepared);
     }
 
     /// <summary>
@@ -237,7 +237,11 @@ internal static class StateQuery
         ServerConnection server
     )
     {
-        var question = Question.Of(StateEffects.Settings, UnlistedSettings.Of(session, server), server.IsCockroach);
+        var question = session.Host.Questions.Of(
+            StateEffects.Settings,
+            UnlistedSettings.Of(session, server),
+            server.IsCockroach
+        );
         return AskAsync(session, server, new Plan(StateEffects.Settings, null, question, IsPrepared: false));
     }
 

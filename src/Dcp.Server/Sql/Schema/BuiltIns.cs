@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.RegularExpressions;
@@ -14,8 +13,6 @@ internal sealed partial class BuiltIns
     private const TextTraits Volatile = TextTraits.Primary | TextTraits.Draws;
     private const TextTraits Advisory = TextTraits.Primary | TextTraits.Advisory;
 
-    private static readonly ConcurrentDictionary<string, BuiltIns> s_versions = new();
-
     /// <summary>Extensions whose functions have effects that only end with the connection.</summary>
     private static readonly string[] s_lasting = ["dblink", "hypopg", "orafce", "pg_variables", "set_user"];
 
@@ -23,7 +20,7 @@ internal sealed partial class BuiltIns
     private readonly Dictionary<uint, NameEffect> _byId = [];
 
     /// <param name="rows">Rows of <see cref="SchemaQuestion.BuiltIns"/>.</param>
-    private BuiltIns(IEnumerable<string?[]> rows)
+    internal BuiltIns(IEnumerable<string?[]> rows)
     {
         foreach (var row in rows)
         {
@@ -76,11 +73,6 @@ internal sealed partial class BuiltIns
 
     /// <summary>Only the keywords and <see cref="Understood"/>.</summary>
     internal static BuiltIns Least => field ??= new([]);
-
-    /// <summary>The functions of a version that a database has told before; null if none has.</summary>
-    internal static BuiltIns? Of(string version) => s_versions.GetValueOrDefault(version);
-
-    internal static BuiltIns Add(string version, IEnumerable<string?[]> rows) => s_versions[version] = new(rows);
 
     internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);
 
