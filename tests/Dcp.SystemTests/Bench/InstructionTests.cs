@@ -23,8 +23,8 @@ public sealed partial class InstructionTests : IDisposable
     [InlineData("simple", 1, 7_100)]
     [InlineData("simple", 16, 6_400)]
     [InlineData("simple", 64, 7_100)]
-    [InlineData("extended", 16, 30_000)]
-    [InlineData("prepared", 16, 30_000)]
+    [InlineData("extended", 16, 10_100)]
+    [InlineData("prepared", 16, 9_300)]
     public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int most)
     {
         var dcp = await DcpBinary.PathAsync();

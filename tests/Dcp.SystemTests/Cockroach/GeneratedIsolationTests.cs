@@ -42,6 +42,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         PoolerConfig config = new();
         config.Databases["app"] = $"{cluster.Entry} dbname={pooled} pool_mode=transaction pool_size=1";
         config.Settings["query_wait_timeout"] = "10";
+        config.Settings[PoolerConfig.AuditDelay] = "0";
         await using var pooler = await DcpProcess.StartAsync(config);
         using var observer = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         using var console = await RawClient.LogInAsync(pooler.Port, "pgbouncer", Users.Admin);

@@ -60,6 +60,7 @@ public sealed class IsolationStage(PostgresFixture postgres) : IAsyncLifetime
                 ("pool_mode", Through.PoolMode),
                 ("default_pool_size", Through.PoolSize(1)),
                 ("query_wait_timeout", 20),
+                (PoolerConfig.AuditDelay, 0),
                 ("ignore_startup_parameters", "")
             )
         );

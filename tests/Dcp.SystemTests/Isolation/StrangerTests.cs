@@ -42,7 +42,7 @@ public sealed class StrangerTests(PostgresFixture postgres)
     [MemberData(nameof(Leavings))]
     public async Task The_audit_removes_and_reports_state_that_dcp_has_missed(string sql)
     {
-        var (pooler, database) = await StartAsync("");
+        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelay, 0));
         await using var _ = pooler;
         pooler.ExpectsFindings = true;
 
@@ -58,7 +58,7 @@ public sealed class StrangerTests(PostgresFixture postgres)
     [Fact]
     public async Task A_default_of_the_database_is_no_finding()
     {
-        var (pooler, database) = await StartAsync("");
+        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelay, 0));
         await using var _ = pooler;
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
             await admin.ExecuteAsync($"alter database {database} set app.region = 'north'");

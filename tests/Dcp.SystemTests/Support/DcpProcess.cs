@@ -51,7 +51,6 @@ public static class DcpProcess
     )
     {
         config.Settings.TryAdd(PoolerConfig.Reactors, Reactors);
-        config.Settings.TryAdd(PoolerConfig.AuditDelay, "0");
         var binary = await DcpBinary.PathAsync();
         var reachable = Accounts.CanReach(UnixAccount.ForDatabase(), binary);
         return await PoolerProcess.StartAsync(config, port, directory =>

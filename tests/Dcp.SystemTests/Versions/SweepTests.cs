@@ -84,7 +84,7 @@ public sealed class SweepTests(SweptServers servers) : IClassFixture<SweptServer
         const string Count =
             "select coalesce(sum(calls), 0) from pg_stat_statements where query ~* '^reset all|source operator'";
         var server = await servers.GetAsync(version);
-        await using var pooler = await StartAsync(server);
+        await using var pooler = await StartAsync(server, auditDelay: 3600);
         using var observer = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
         using var client = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         // Until dcp has read the catalogue everything is in doubt.
@@ -196,8 +196,10 @@ public sealed class SweepTests(SweptServers servers) : IClassFixture<SweptServer
         Assert.Empty(differences);
     }
 
-    private static Task<PoolerProcess> StartAsync(PostgresServer server) =>
-        DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
+    private static Task<PoolerProcess> StartAsync(PostgresServer server, int auditDelay = 0) =>
+        DcpProcess.StartAsync(
+            PoolerConfig.For(server, ("default_pool_size", 1), (PoolerConfig.AuditDelay, auditDelay))
+        );
 
     /// <summary>A client says these until one is no error, and leaves. Its last answer.</summary>
     private static async Task<List<string>> LeaveAsync(PoolerProcess pooler, params IEnumerable<string> statements)

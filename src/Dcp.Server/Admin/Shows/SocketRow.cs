@@ -183,7 +183,7 @@ internal sealed record SocketRow
         (_remote, _remotePort) = Address(connection?.RemoteEndPoint, unixPort);
         (_local, _localPort) = Address(connection?.LocalEndPoint, unixPort);
         _connectedAt = Moment(reactor, connectedAt);
-        _requestedAt = requestedAt == 0 ? "" : Moment(reactor, requestedAt);
+        _requestedAt = requestedAt == 0 ? _connectedAt : Moment(reactor, requestedAt);
         _received = connection?.Input.Length ?? 0;
         _unsent = connection?.Unsent ?? 0;
     }

@@ -14,12 +14,15 @@ internal static class Strangers
         var identity = session.Identity;
         var login = (server.Pool.Database.SignsIdentity ? SignedIdentity.Of(session, server)?.Name : null)
             ?? identity.User;
+        var isOther = server.LastLogin != login;
         if (
-            server.LastLogin is { } last
-            && (last != login || (server.Pool.IsAlwaysCleaned && server.LastClient != session.Id))
+            server.LastLogin is not null
+            && (isOther || (server.Pool.IsAlwaysCleaned && server.LastClient != session.Id))
         )
             server.Dirt = Dirt.All;
 
-        (server.LastLogin, server.LastClient) = (login, session.Id);
+        server.LastClient = session.Id;
+        if (isOther)
+            server.LastLogin = login;
     }
 }

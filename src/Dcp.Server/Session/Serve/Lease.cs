@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
@@ -298,24 +299,22 @@ internal sealed class Lease(ClientSession session)
         }
 
         End();
-        if (server.Pool.IsAlwaysReset || (isLeaving && session.Mode == PoolMode.Session))
-            _ = session.Host.Log.WatchAsync(
-                Cleaning.ReturnAsync(server, session.Host.Settings.ServerResetQuery),
-                server.LogName
-            );
-        else if (need == CleaningNeed.Clean || IsLookDue(server) || IsAuditDue(server))
-            _ = session.Host.Log.WatchAsync(
-                Cleaning.ReturnAsync(
-                    server,
-                    need == CleaningNeed.Clean,
-                    keepsSequences: !isLeaving,
-                    IsAuditDue(server)
-                ),
-                server.LogName
-            );
+        var resets = server.Pool.IsAlwaysReset || (isLeaving && session.Mode == PoolMode.Session);
+        if (resets || need == CleaningNeed.Clean || IsLookDue(server) || IsAuditDue(server))
+            ReturnLater(server, resets, need == CleaningNeed.Clean, isLeaving);
         else
             server.Pool.Return(server);
     }
+
+    /// <summary>Returns a server that has to run something first. Most transactions do not pay for its frame.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void ReturnLater(ServerConnection server, bool resets, bool cleans, bool isLeaving) =>
+        _ = session.Host.Log.WatchAsync(
+            resets
+                ? Cleaning.ReturnAsync(server, session.Host.Settings.ServerResetQuery)
+                : Cleaning.ReturnAsync(server, cleans, keepsSequences: !isLeaving, IsAuditDue(server)),
+            server.LogName
+        );
 
     private bool IsAuditDue(ServerConnection server) =>
         session.Reactor.Now >= server.Pool.AuditAt && session.FollowedState is not null && Audit.MayRun(server);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -15,23 +16,28 @@ internal static class OwnAnswer
     private const int Void = 2278;
 
     /// <summary>Answers the request in front. False if it needs a server; nothing has happened then.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool TryGive(ClientSession session)
     {
+        // The first letters of a text rule out nearly all requests. An unnamed Parse has one byte before its text.
         var input = session.Connection.Input;
-        if (!session.ToServer.IsBetweenMessages || input.IsEmpty)
-            return false;
+        return input.Length > 6
+            && (
+                input[0] == (byte)FrontendCode.Bind
+                || QuickScan.MayBeAnswerable(input[(input[0] == (byte)FrontendCode.Query ? 5 : 6)..])
+            )
+            && session.ToServer.IsBetweenMessages
+            && TryRequest(session, input);
+    }
 
+
+    private static bool TryRequest(ClientSession session, ReadOnlySpan<byte> input)
+    {
         var rest = input;
         var sql = OneStatement.BodyOf(ref rest, FrontendCode.Query, session.ToServer.LongestQuery);
-        if (!sql.IsEmpty)
-            return QuickScan.MayBeAnswerable(sql) && TryQuery(session, sql, input.Length - rest.Length);
-
-        // The first letters of a text rule out nearly all requests.
-        var mayBe =
-            input is [(byte)FrontendCode.Bind, ..] || (input.Length > 6 && QuickScan.MayBeAnswerable(input[6..]));
-        return mayBe
-            && OneStatement.TryRead(input, session.ToServer.Longest, out var request)
-            && TryBatch(session, request);
+        return sql.IsEmpty
+            ? OneStatement.TryRead(input, session.ToServer.Longest, out var request) && TryBatch(session, request)
+            : TryQuery(session, sql, input.Length - rest.Length);
     }
 
     private static bool TryQuery(ClientSession session, ReadOnlySpan<byte> sql, int length)

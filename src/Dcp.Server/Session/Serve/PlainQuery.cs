@@ -221,19 +221,8 @@ internal static class PlainQuery
     /// <param name="count">The number of these requests.</param>
     private static int LengthOfOrdinary(ReadOnlySpan<byte> input, Request first, int count)
     {
-        ReadOnlySpan<byte> confirmations =
-        [
-            (byte)BackendCode.ParseComplete,
-            0,
-            0,
-            0,
-            4,
-            (byte)BackendCode.BindComplete,
-            0,
-            0,
-            0,
-            4,
-        ];
+        // ParseComplete and BindComplete.
+        var confirmations = "1\0\0\0\x04"u8 + "2\0\0\0\x04"u8;
         ReadOnlySpan<byte> ready = [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5];
         var (at, describes) = (0, false);
         if (first != Request.Query)

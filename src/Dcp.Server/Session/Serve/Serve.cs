@@ -177,7 +177,9 @@ internal static partial class Serve
             return Next.Wait;
         session.RequestedAt = session.Reactor.Now;
         session.Lease.AskedAt = session.RequestedAt;
-        session.Waiter.Parameters = session.Parameters;
+        if (!ReferenceEquals(session.Waiter.Parameters, session.Parameters))
+            session.Waiter.Parameters = session.Parameters;
+
         if (session.ServerPool.Rent(session.Waiter) is { } server)
             return Link(session, server);
         session.State = ClientState.Waiting;
