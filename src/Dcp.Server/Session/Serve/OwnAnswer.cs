@@ -30,7 +30,6 @@ internal static class OwnAnswer
             && TryRequest(session, input);
     }
 
-
     private static bool TryRequest(ClientSession session, ReadOnlySpan<byte> input)
     {
         var rest = input;
