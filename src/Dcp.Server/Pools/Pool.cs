@@ -66,6 +66,9 @@ internal sealed partial class Pool
     /// <summary>This node's part of a pool size that all nodes share (scope=cluster); otherwise unlimited.</summary>
     internal Budget Share { get; } = new(0);
 
+    /// <summary>The reads that wait outside of the queue for a turn on the primary (reads_on_primary).</summary>
+    internal Budget Held { get; } = new(0);
+
     /// <summary>The credentials of its servers. Any thread.</summary>
     internal ServerCredentials Credentials { get; private set; }
 

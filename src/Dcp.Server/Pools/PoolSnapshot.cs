@@ -28,7 +28,7 @@ internal sealed record PoolSnapshot(
         var unsure = state.CountUnsure(now);
         return new PoolSnapshot(
             pool,
-            state.Waiting,
+            state.Waiting + pool.Held.Taken,
             state.OldestWait,
             state.CountOf(ServerState.New),
             state.CountOf(ServerState.Idle) - unsure,

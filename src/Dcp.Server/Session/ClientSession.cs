@@ -102,7 +102,7 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>
     /// The client is in a transaction that moves from one host to another, and has no server in it at the moment.
     /// </summary>
-    internal bool IsBetweenHosts => Reads is { Begins: not null };
+    internal bool IsBetweenHosts => Reads is { Moved: not null };
 
     /// <summary>There may be a reason to disconnect the client before its next transaction.</summary>
     internal bool MayBeSentAway => !Host.Draining.IsEmpty || ToClient.IsMisled;

@@ -57,6 +57,12 @@ internal static class SessionCare
             return;
         }
 
+        // The lag of a standby decides whether its reads are given up, so it is measured while they run.
+        if (session.Reads is { IsOnStandby: true } reads)
+            reads.Choice.Watch();
+        if (session.Reads is { IsGivenUp: true })
+            session.Signal.Set();
+
         if (SessionMove.IsDue(session, server))
         {
             session.Signal.Set();

@@ -74,6 +74,11 @@ internal enum StateEffects
     /// <summary>All state that a session can be left with.</summary>
     Leaves = Settings | HiddenName | Listens | Prepares | Temporary | Locks | Cursors,
 
+    /// <summary>
+    /// The effects that are the same on a standby, because they follow their client or end something.
+    /// </summary>
+    AnyHost = Settings | Resets | AnySetting | Prepares | Deallocates | Ends | Rescopes | Lists,
+
     /// <summary>The effects that are no reason to look at a session afterwards.</summary>
     Passing = Rescopes | Recalls | Lists,
 }

@@ -36,6 +36,12 @@ internal readonly record struct TextFacts(
     /// <summary>Names of prepared statements in the text.</summary>
     internal Mention[] Mentions => Details is null ? [] : Details.Mentions;
 
+    /// <summary>Even in a read-only transaction, a standby may give the text another result than the primary.</summary>
+    /// <param name="orHost">That includes answers about the host itself.</param>
+    internal bool NeedsPrimary(bool orHost) =>
+        Has(TextTraits.Advisory | TextTraits.Signals | (orHost ? TextTraits.OfHost : TextTraits.None))
+        || (All & ~StateEffects.AnyHost) != 0;
+
     internal bool Has(TextTraits any) => (Traits & any) != 0;
 
     /// <summary>Reads a text.</summary>

@@ -42,6 +42,11 @@ internal enum TextTraits : ushort
     /// <summary>One CALL or DO outside of which no transaction block can stay open.</summary>
     Routine = 1 << 11,
 
+    /// <summary>
+    /// A standby would answer about itself, or refuse what a read-only transaction may do. Only with reads.
+    /// </summary>
+    OfHost = 1 << 12,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
-    Inherited = Primary | Draws | Advisory | WaitsForLock | ChangesSchema,
+    Inherited = Primary | OfHost | Draws | Advisory | WaitsForLock | ChangesSchema,
 }

@@ -8,9 +8,7 @@ namespace Dcp.Server.Sql;
 /// none.</param>
 internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerializable, bool? IsRepeatable)
 {
-    /// <summary>
-    /// Begins such a transaction again on another server. The access mode is set by its next statement.
-    /// </summary>
+    /// <summary>Begins such a transaction again on another server.</summary>
     internal string Sql =>
         IsRepeatable switch
         {
@@ -18,6 +16,44 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
             true => "BEGIN ISOLATION LEVEL REPEATABLE READ",
             _ when IsSerializable => "BEGIN ISOLATION LEVEL SERIALIZABLE",
             _ => "BEGIN ISOLATION LEVEL READ COMMITTED",
+        }
+        + (
+            IsReadOnly is not { } isReadOnly ? ""
+            : isReadOnly ? " READ ONLY"
+            : " READ WRITE"
+        )
+        + (IsDeferrable ? " DEFERRABLE" : "");
+
+    private bool IsDeferrable { get; init; }
+
+    /// <summary>The text begins with the end of a transaction, or with a rollback to a savepoint.</summary>
+    internal static bool Ends(ReadOnlySpan<byte> sql)
+    {
+        SqlReader reader = new(sql);
+        reader.Read();
+        return reader.Is("commit"u8) || reader.Is("rollback"u8) || reader.Is("end"u8) || reader.Is("abort"u8);
+    }
+
+    /// <summary>The text is one SET LOCAL, and nothing else.</summary>
+    /// <param name="statement">The statement without its semicolon.</param>
+    internal static bool IsLocalSet(ReadOnlySpan<byte> sql, out ReadOnlySpan<byte> statement)
+    {
+        statement = sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql;
+        SqlReader reader = new(statement);
+        if (!reader.Read() || !reader.Skip("set"u8) || !reader.Is("local"u8))
+            return false;
+        reader.SkipStatement();
+        if (reader.Kind == SqlTokenKind.Semicolon)
+            statement = statement[..reader.Start];
+        return !reader.Read();
+    }
+
+    /// <summary>The modes after a later statement has set these.</summary>
+    internal TransactionStart With(TransactionStart later) =>
+        (later.IsRepeatable is null ? this : later) with
+        {
+            IsReadOnly = later.IsReadOnly ?? IsReadOnly,
+            IsDeferrable = IsDeferrable || later.IsDeferrable,
         };
 
     /// <summary>
@@ -77,7 +113,11 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
                 reader.Read();
                 start = start with { IsReadOnly = reader.Is("only"u8) };
             }
-            else if (!reader.IsSymbol(',') && !reader.Is("not"u8) && !reader.Is("deferrable"u8))
+            else if (reader.Is("not"u8) || reader.Is("deferrable"u8))
+            {
+                start = start with { IsDeferrable = !reader.Skip("not"u8) };
+            }
+            else if (!reader.IsSymbol(','))
             {
                 return null;
             }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -14,15 +13,16 @@ internal sealed class CheckLine : IDisposable
     private static readonly SocketSettings s_settings = new() { KeepAlive = false };
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(1);
 
-    private Deadline _deadline;
-    private long _end;
+    private readonly Deadline _deadline;
+    private readonly long _end;
 
     private CheckLine(Connection connection, Signal signal, TimeSpan limit)
     {
         Connection = connection;
         Signal = signal;
         connection.Owner = signal;
-        GiveTime(limit);
+        _deadline = new Deadline(signal, limit);
+        _end = signal.Reactor.Clock.GetTimestamp() + signal.Reactor.ToTicks(limit);
     }
 
     internal Connection Connection { get; private set; }
@@ -73,15 +73,6 @@ internal sealed class CheckLine : IDisposable
                 ? CheckResult.Fail("L4TOUT", "timed out")
                 : CheckResult.Fail("L4CON", ConnectError.TextOf(result.Error, endPoint))
         );
-    }
-
-    /// <summary>From now on it has so much time for what follows.</summary>
-    [MemberNotNull(nameof(_deadline))]
-    internal void GiveTime(TimeSpan limit)
-    {
-        _deadline?.Dispose();
-        _deadline = new Deadline(Signal, limit);
-        _end = Signal.Reactor.Clock.GetTimestamp() + Signal.Reactor.ToTicks(limit);
     }
 
     /// <summary>Waits for data. False if the time is over or the connection has ended.</summary>

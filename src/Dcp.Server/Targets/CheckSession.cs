@@ -10,7 +10,7 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal sealed class CheckSession : IDisposable
 {
-    private const int LongestMessage = 64 * 1024;
+    internal const int LongestMessage = 64 * 1024;
 
     /// <summary>Limit of rows that are kept from an answer.</summary>
     private const int MostRows = 1000;
@@ -22,6 +22,10 @@ internal sealed class CheckSession : IDisposable
     private readonly CheckLine _line;
     private readonly MessageAssembler _assembler = new(LongestMessage);
     private readonly DatabaseLogin _login;
+    private bool _isStandby;
+
+    /// <summary>The last query and its text for this host, so that repeating it allocates nothing.</summary>
+    private (string Sql, string Text) _sent = ("", "");
 
     private CheckSession(CheckCall call, CheckLine line)
     {
@@ -29,6 +33,8 @@ internal sealed class CheckSession : IDisposable
         _line = line;
         _login = new DatabaseLogin(line.Connection, call.Access.Credentials, s_keys);
     }
+
+    internal CheckLine Line => _line;
 
     /// <summary>The parameters that the target reported at the login.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Parameters => _login.State.Parameters;
@@ -46,25 +52,27 @@ internal sealed class CheckSession : IDisposable
         }
 
         CheckSession session = new(call, line);
-        if (await session.LogInAsync() is not { } notLetIn)
+        var notLetIn = await session.LogInAsync();
+        session._isStandby = session.Parameters.Contains(new(TargetRole.Recovery, "on"));
+        if (notLetIn is null)
             return (session, null);
         session.Dispose();
         return (null, notLetIn);
     }
 
-    /// <summary>The session stays for another question, which has so much time.</summary>
-    internal void GiveTime(TimeSpan limit) => _line.GiveTime(limit);
+    /// <summary>Sends a query, whose answer the caller reads from <see cref="Line"/>.</summary>
+    internal void Send(string sql)
+    {
+        if (!ReferenceEquals(sql, _sent.Sql))
+            _sent = (sql, _isStandby ? TargetRole.ForStandby(sql) : sql);
+        FrontendMessages.WriteQuery(_line.Connection, _sent.Text);
+        _line.Connection.Flush();
+    }
 
     /// <summary>Runs a query. Returns its rows, or the error.</summary>
     internal async Task<(IReadOnlyList<string?[]> Rows, CheckResult? Failure)> AskAsync(string sql)
     {
-        // A standby refuses every query of a role whose transactions are serializable by default.
-        var isStandby = Parameters.Contains(new(TargetRole.Recovery, "on"));
-        FrontendMessages.WriteQuery(
-            _line.Connection,
-            isStandby ? $"SET TRANSACTION ISOLATION LEVEL READ COMMITTED;{sql}" : sql
-        );
-        _line.Connection.Flush();
+        Send(sql);
         List<string?[]> rows = [];
         CheckResult? failure = null;
         for (var last = false; ; )

@@ -187,8 +187,8 @@ internal sealed class Member
     /// <summary>The host's lag, if it is a standby.</summary>
     internal Freshness Freshness { get; } = new();
 
-    /// <summary>The standby's lag is above max_lag. Without a limit, it is no longer measured.</summary>
-    internal bool IsLate => Freshness.IsLate && Entry.Lag is not null;
+    /// <summary>The standby's lag is above max_lag, or unknown. Without a limit, it is no longer measured.</summary>
+    internal bool IsLate => Freshness.Verdict.Excludes && Entry.Lag is not null && Role is { InRecovery: true };
 
     internal int MaxConn => Agent?.MaxConn ?? Entry.MaxConn;
 

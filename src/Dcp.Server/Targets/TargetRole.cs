@@ -18,6 +18,14 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     internal const string ReadOnlySource =
         "SELECT source FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'";
 
+    /// <summary>
+    /// The mode of dcp's own transactions on a standby, which refuses every query of a role whose transactions are
+    /// serializable by default.
+    /// </summary>
+    private const string StandbyMode = "ISOLATION LEVEL READ COMMITTED";
+
+    internal const string BeginOnStandby = $"BEGIN {StandbyMode}";
+
     internal const string Recovery = "in_hot_standby";
     internal const string ReadOnlyDefault = "default_transaction_read_only";
 
@@ -61,6 +69,11 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// database.
     /// </summary>
     internal static bool IsUsersOwn(string source) => source is "user" or "database user";
+
+    /// <summary>
+    /// Lets a standby run these statements outside of a transaction block, whatever the role's default.
+    /// </summary>
+    internal static string ForStandby(string sql) => $"SET TRANSACTION {StandbyMode};{sql}";
 
     internal static TargetRole Parse(string recovery, string readOnly) => new(IsOn(recovery), IsOn(readOnly));
 

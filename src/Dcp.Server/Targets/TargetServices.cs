@@ -15,6 +15,14 @@ internal sealed record TargetServices(
 {
     internal TimeProvider Clock => Reactors[0].Clock;
 
+    /// <summary>The watches for the lag of standbys; null for a frontend.</summary>
+    internal LagWatches? Watches { get; init; }
+
+    /// <summary>
+    /// The login for a watch, whose password may have to be fetched; null with the reason if that fails.
+    /// </summary>
+    internal Func<TargetEntry, Task<(CheckAccess? Access, string? Problem)>>? LagAccess { get; init; }
+
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? IsInUse { get; init; }
 

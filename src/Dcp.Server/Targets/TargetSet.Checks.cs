@@ -42,13 +42,12 @@ internal sealed partial class TargetSet
 
             Replace(members);
         }
+
+        _services.Watches?.Leave(this, isAlways: false);
     }
 
     /// <summary>The checks were stopped for good.</summary>
     internal bool IsStopped { get; private set; }
-
-    /// <summary>Null: the lag of standbys is not measured.</summary>
-    internal LagWatch? LagWatch { get; set; }
 
     /// <summary>Starts the checks. Any thread; only once.</summary>
     internal void Start()
@@ -66,13 +65,13 @@ internal sealed partial class TargetSet
 
     internal void Stop()
     {
-        LagWatch?.Stop();
-        LagWatch = null;
         lock (_gate)
         {
             IsStopped = true;
             Array.ForEach(_members, TargetChecks.Stop);
         }
+
+        LeaveWatch();
     }
 
     /// <summary>
@@ -99,7 +98,7 @@ internal sealed partial class TargetSet
     /// </summary>
     internal void Care()
     {
-        LagWatch.Care(this, _services);
+        CareForLag();
         if (!_hasNames || !_isStarted || IsStopped)
             return;
         var isOld = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;

@@ -7,6 +7,8 @@ namespace Dcp.SystemTests.Balance;
 /// <summary>One address for reads and writes, and the lag of standbys, on a real primary with two standbys.</summary>
 public sealed class ReadsTests
 {
+    private const string Where = "select pg_catalog.current_setting('in_hot_standby')";
+
     [Fact]
     public async Task The_lag_of_standbys_is_measured_and_one_that_is_behind_gets_no_clients()
     {
@@ -39,14 +41,19 @@ public sealed class ReadsTests
         await pooler.WaitForLogAsync($"server app/127.0.0.1:{cluster.Standbys[0].Port} has caught up");
     }
 
-    [Fact]
-    public async Task Clients_that_read_at_once_what_they_have_written_find_it()
+    [Theory]
+    [InlineData("strong")]
+    [InlineData("session")]
+    public async Task Clients_that_read_at_once_what_they_have_written_find_it(string consistency)
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await using (var primary = await cluster.Primary.ConnectAsync("app", Users.Trust))
             await primary.ExecuteAsync("create table t (client int, number int)");
         await using var pooler = await DcpProcess.StartAsync(
-            cluster.Config("reads=statement check_user=postgres", ("default_pool_size", 4))
+            cluster.Config(
+                $"reads=statement reads_consistency={consistency} check_user=postgres",
+                ("default_pool_size", 4)
+            )
         );
         var missed = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(pooler, number)));
         Assert.Equal(0, missed.Sum());
@@ -62,18 +69,19 @@ public sealed class ReadsTests
             await primary.ExecuteAsync("create table t (client int, number int)");
         using OpenDirectory shared = new();
         var config = cluster.Config(
-            "reads=statement check_user=postgres",
+            "reads=statement reads_consistency=session check_user=postgres",
             ("default_pool_size", 4),
             ("unix_socket_dir", shared.Path)
         );
         await using var old = await DcpProcess.StartAsync(config);
-        var work = Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(old, number)));
+        TaskCompletionSource done = new();
+        var work = Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(old, number, done.Task)));
         await old.UntilAsync("SHOW READS", reads => OnStandbys(reads) > 20);
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         Assert.Equal(0, await old.WaitForExitAsync());
+        await successor.UntilAsync("SHOW READS", reads => OnStandbys(reads) > 20);
+        done.SetResult();
         Assert.Equal(0, (await work).Sum());
-        var after = (await successor.ConsoleAsync("SHOW READS")).EnsureSuccess().Output;
-        Assert.True(OnStandbys(after) > 20, after);
     }
 
     [Fact]
@@ -81,7 +89,7 @@ public sealed class ReadsTests
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            cluster.Config("reads=statement check_user=postgres", ("default_pool_size", 4))
+            cluster.Config("reads=statement reads_consistency=session check_user=postgres", ("default_pool_size", 4))
         );
         await using var writer = await pooler.ConnectAsync();
         await using var reader = await pooler.ConnectAsync();
@@ -122,16 +130,16 @@ public sealed class ReadsTests
         )
         {
             await using var client = await pooler.ConnectAsync();
-            await pooler.UntilAsync("SHOW TARGETS", targets => Lags(targets).Count() == 2);
+
             await client.ExecuteAsync("begin read only");
-            for (var i = 0; i < 50 && await client.ScalarAsync("show in_hot_standby") != "on"; i++)
+            for (var i = 0; i < 500 && await client.ScalarAsync(Where) != "on"; i++)
             {
                 await client.ExecuteAsync("commit");
                 await Task.Delay(100, TestContext.Current.CancellationToken);
                 await client.ExecuteAsync("begin read only");
             }
 
-            Assert.Equal("on", await client.ScalarAsync("show in_hot_standby"));
+            Assert.Equal("on", await client.ScalarAsync(Where));
             var refused = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync(sql));
             Assert.Equal(state, refused.SqlState);
             await client.ExecuteAsync("rollback");
@@ -142,14 +150,67 @@ public sealed class ReadsTests
         }
     }
 
+    [Fact]
+    public async Task Locks_and_questions_about_the_host_stay_on_the_primary_behind_any_name()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
+        await direct.ExecuteAsync(
+            """
+            create function try_job() returns bool language sql as 'select pg_try_advisory_xact_lock(1)';
+            create function try_stable() returns bool stable language sql return try_job();
+            create view tried as select try_stable();
+            create view senders as select count(*) from pg_stat_replication;
+            create function recovers() returns bool stable language sql return pg_is_in_recovery();
+            create sequence tickets;
+            create unlogged table scratch as select 7 n;
+            select nextval('tickets'), pg_advisory_lock(1)
+            """
+        );
+        using OpenDirectory files = new();
+        await File.WriteAllTextAsync(files["password"], Users.Password, TestContext.Current.CancellationToken);
+
+        // The hosts are asked for their positions with the entry's own password.
+        await using var pooler = await DcpProcess.StartAsync(
+            cluster.Config($"reads=statement user={Users.Scram} password_file={files["password"]}")
+        );
+        await direct.ExecuteAsync("grant select on tried, senders, tickets, scratch to public");
+        await using var client = await pooler.ConnectAsync();
+        await using var other = await cluster.Primary.ConnectAsync("app", Users.Trust);
+        string[] all =
+        [
+            "select Pg_Try_Advisory_Xact_Lock(1)",
+            "select try_job()",
+            "select try_stable()",
+            "table tried",
+            "table senders",
+            "select recovers()",
+            "table tickets",
+            "table scratch",
+        ];
+        foreach (var sql in all)
+        {
+            var expected = await other.ScalarAsync(sql);
+            await UntilOnStandbyAsync(client);
+            Assert.Equal((sql, expected), (sql, await client.ScalarAsync(sql)));
+            await client.ExecuteAsync("begin read only");
+            Assert.Equal((sql, expected), (sql, await client.ScalarAsync(sql)));
+            await client.ExecuteAsync("commit");
+        }
+
+        await UntilOnStandbyAsync(client);
+        Assert.Equal("off", await client.ScalarAsync("select current_setting('transaction_read_only')"));
+    }
+
     private static async Task UntilOnStandbyAsync(NpgsqlConnection client)
     {
-        while (await client.ScalarAsync("select pg_catalog.current_setting('in_hot_standby')") != "on")
+        while (await client.ScalarAsync(Where) != "on")
             await Task.Delay(20, TestContext.Current.CancellationToken);
     }
 
     /// <summary>Returns how often a row was missing. Half of the clients read on another connection.</summary>
-    private static async Task<int> WriteAndReadAsync(PoolerProcess pooler, int client)
+    /// <param name="until">The client writes 20 rows, and more until this task is done.</param>
+    private static async Task<int> WriteAndReadAsync(PoolerProcess pooler, int client, Task? until = null)
     {
         await using var connection = await pooler.ConnectAsync();
         await using var other = await pooler.ConnectAsync();
@@ -157,7 +218,7 @@ public sealed class ReadsTests
             await one.ExecuteAsync($"set dcp.session = 'user-{client}'");
         var reader = client % 2 == 0 ? connection : other;
         var missed = 0;
-        for (var i = 1; i <= 20; i++)
+        for (var i = 1; i <= 20 || until is { IsCompleted: false }; i++)
         {
             await connection.ExecuteAsync($"insert into t values ({client}, {i})");
             // Tries intervals up to the time after which a standby answers, and longer ones.

@@ -6,8 +6,9 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Balance;
 
 /// <summary>
-/// Random clients with random statements, through dcp in front of a primary and two standbys that are stopped and
-/// resumed, and again on a single PostgreSQL. No client may see a difference.
+/// Random applications with random statements, through dcp in front of a primary and two standbys that are stopped and
+/// resumed, and again on a single PostgreSQL. Each takes its connections from a pool, which has some to each of two
+/// dcp and one to the primary. No application may see a difference.
 /// </summary>
 public sealed class ReadsTwinTests(ITestOutputHelper output)
 {
@@ -20,6 +21,7 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
           $$ declare n bigint; begin execute format('select count(*) from %I', name) into n; return n; end $$;
         create function lies(name text) returns int stable language plpgsql as
           $$ begin execute format('insert into %I values (200, 200)', name); return 1; end $$;
+        create function try_lock(key int) returns bool stable language sql as 'select pg_try_advisory_xact_lock(key)';
         create sequence numbers;
         """;
 
@@ -44,15 +46,17 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
         }
 
         await cluster.CopiedAsync();
-        await using var pooler = await DcpProcess.StartAsync(
-            cluster.Config("reads=statement check_user=postgres", ("default_pool_size", 4))
-        );
+        // A transaction that has read waits for its standby up to max_lag, which must outlast each pause.
+        var config = cluster.Config("reads=statement check_user=postgres max_lag=60s", ("default_pool_size", 4));
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var second = await DcpProcess.StartAsync(config);
+        int[] ports = [pooler.Port, pooler.Port, pooler.Port, second.Port, cluster.Primary.Port];
         using CancellationTokenSource over = new();
         var weather = WeatherAsync(cluster, new Random(seed), over.Token);
         var failures = await Task.WhenAll(
             Enumerable
                 .Range(0, Clients)
-                .Select(number => PlayAsync(cluster, pooler, new Random(seed + number), number, cases / Clients))
+                .Select(number => PlayAsync(cluster, ports, new Random(seed + number), number, cases / Clients))
         );
         await over.CancelAsync();
         await weather;
@@ -89,7 +93,7 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
     /// </summary>
     private static async Task<string> PlayAsync(
         ClusterFixture cluster,
-        PoolerProcess pooler,
+        int[] ports,
         Random random,
         int number,
         int cases
@@ -98,12 +102,21 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
         var table = $"t{number}";
         for (var i = 0; i < cases; i++)
         {
-            using var pooled = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+            using Pool pool = new(
+                await Task.WhenAll(ports.Select(port => RawClient.LogInAsync(port, "app", Users.Trust)))
+            );
+            var pooled = pool.Clients[0];
             using var direct = await RawClient.LogInAsync(cluster.Primary.Port, "twin", Users.Trust);
             List<string> story = [];
             foreach (var request in Case(random, table))
             {
-                story.Add(request.Story);
+                if (request is null)
+                {
+                    pooled = pool.Clients[random.Next(ports.Length)];
+                    continue;
+                }
+
+                story.Add($"{Array.IndexOf(pool.Clients, pooled)}: {request.Story}");
                 var expected = await direct.AskAsync(request);
                 var seen = await pooled.AskAsync(request);
                 if (!expected.SequenceEqual(seen))
@@ -112,7 +125,7 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
                         expected: {string.Join(", ", expected)}
                         seen:     {string.Join(", ", seen)}
                         """;
-                // Sometimes waits for a mark, so that standbys get some of the requests.
+                // Sometimes waits, so that the standbys catch up and get some of the requests.
                 if (random.Next(4) == 0)
                     await Task.Delay(random.Next(250), TestContext.Current.CancellationToken);
             }
@@ -121,7 +134,8 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
         return "";
     }
 
-    private static IEnumerable<Request> Case(Random random, string table)
+    /// <summary>Null: the application gives its connection back, and takes any from its pool.</summary>
+    private static IEnumerable<Request?> Case(Random random, string table)
     {
         yield return Request.Query(
             $"drop table if exists {table}, {table}b, {table}u; create table {table} (k int, v int);"
@@ -129,6 +143,7 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
         );
         for (var i = random.Next(5, 20); i > 0; i--)
         {
+            yield return null;
             if (random.Next(6) == 0)
             {
                 foreach (var request in DeclaredLate(random, table))
@@ -162,18 +177,39 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// A transaction that its first statement may declare read-only, one request at a time.
+    /// A transaction whose first statements may move it to a standby or back, one request at a time.
     /// </summary>
     private static IEnumerable<Request> DeclaredLate(Random random, string table)
     {
-        string[] begins = ["begin", "start transaction", "begin isolation level repeatable read"];
-        string[] modes = ["read only", "isolation level read committed, read only", "read only", "read write"];
+        string[] begins = ["begin", "start transaction", "begin isolation level repeatable read", "begin read only"];
+        string[] modes =
+        [
+            "read only",
+            "read only",
+            "isolation level read committed, read only",
+            "isolation level serializable",
+            "read write",
+        ];
+        string[] firsts =
+        [
+            "notify news",
+            "select try_lock(pg_backend_pid())",
+            "select txid_current() > 0",
+            $"lock {table} in share mode",
+            $"select * from {table}u order by 1",
+        ];
         yield return Any(random, begins[random.Next(begins.Length)]);
         if (random.Next(4) > 0)
             yield return Any(random, $"set transaction {modes[random.Next(modes.Length)]}");
+        if (random.Next(4) == 0)
+            yield return Any(random, "set local statement_timeout = '10min'");
+        if (random.Next(3) == 0)
+            yield return Any(random, firsts[random.Next(firsts.Length)]);
         for (var i = random.Next(3); i > 0; i--)
             yield return Any(random, Logged(random, table));
-        yield return Any(random, random.Next(3) == 0 ? "rollback" : "commit");
+        yield return Any(random, "show statement_timeout");
+        var end = random.Next(3) == 0 ? "rollback" : "commit";
+        yield return random.Next(4) == 0 ? Request.Query($"{end}; delete from {table} where k = 1") : Any(random, end);
     }
 
     private static Request InTransaction(Random random, string begin, params string[] statements) =>
@@ -233,6 +269,11 @@ public sealed class ReadsTwinTests(ITestOutputHelper output)
             "select sqrt(16), now() > '2000-01-01'",
         ];
         return all[random.Next(all.Length)];
+    }
+
+    private sealed record Pool(RawClient[] Clients) : IDisposable
+    {
+        public void Dispose() => Array.ForEach(Clients, client => client.Dispose());
     }
 
     private static string Write(Random random, string table)

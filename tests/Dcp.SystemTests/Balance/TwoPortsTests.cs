@@ -56,7 +56,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         await File.WriteAllTextAsync(_files["haproxy.cfg"], $"{haproxy}\n", TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(
             _files["userlist.txt"],
-            $"\"{Users.Trust}\" \"{Users.Password}\"\n",
+            $"\"{Users.Trust}\" \"{Users.Password}\"\n\"{Users.Admin}\" \"{Users.Password}\"\n",
             TestContext.Current.CancellationToken
         );
         PoolerConfig config = new() { Databases = { ["app"] = $"host=127.0.0.1 port={writes}" } };
@@ -82,6 +82,11 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
 
         PoolerConfig merged = new() { More = import.EnsureSuccess().Output };
         await using var dcp = await DcpProcess.StartAsync(merged, port);
+
+        // As in HAProxy, a host is up until its first check.
+        await dcp.UntilAsync("SHOW TARGETS", targets =>
+            targets.Trim().Split('\n').All(row => row.Contains("L7", StringComparison.Ordinal))
+        );
         Assert.Equal("false", await AskAsync(port));
         Assert.Equal("false", await AskAsync(writes));
         Assert.Equal("true", await AskAsync(reads));

@@ -24,15 +24,18 @@ public sealed class ReadsOffTests
     }
 
     [Theory]
-    [InlineData("host=a,b reads=off", true)]
-    [InlineData("host=a,b reads=off target_session_attrs=primary", false)]
-    [InlineData("host=a,b reads=off flavor=cockroachdb", false)]
-    [InlineData("host=a reads=off", false)]
-    [InlineData("host=a,b", false)]
-    public void An_entry_that_would_write_to_standbys_gets_a_warning(string keys, bool warns)
+    [InlineData("host=a,b reads=off", SessionAttrs.ReadWrite, false)]
+    [InlineData("reads=off host=a,b", SessionAttrs.ReadWrite, false)]
+    [InlineData("host=a,b reads=off target_session_attrs=primary", SessionAttrs.Primary, false)]
+    [InlineData("host=a,b target_session_attrs=any reads=off", SessionAttrs.Any, true)]
+    [InlineData("host=a,b reads=off flavor=cockroachdb", SessionAttrs.Any, false)]
+    [InlineData("host=a reads=off", SessionAttrs.Any, false)]
+    [InlineData("host=a,b", SessionAttrs.Any, false)]
+    public void Writes_stay_on_the_primary_unless_the_entry_says_otherwise(string keys, SessionAttrs attrs, bool warns)
     {
-        var (_, problems) = ConfigText.Load($"[pgbouncer]\n{ConfigText.Quiet}\n[databases]\nd = user=u {keys}\n");
+        var (config, problems) = ConfigText.Load($"[pgbouncer]\n{ConfigText.Quiet}\n[databases]\nd = user=u {keys}\n");
 
-        Assert.Equal(warns, problems.Any(text => text.Contains("standbys included", StringComparison.Ordinal)));
+        Assert.Equal(attrs, config!.Databases["d"].SessionAttrs);
+        Assert.Equal(warns, problems.Any(text => text.Contains("writes go to standbys", StringComparison.Ordinal)));
     }
 }

@@ -355,7 +355,7 @@ public sealed class RelayAllocationTests
                             .. Message('S', "application_name\0test\0"),
                             .. s_answer,
                         ],
-                        (byte)'Q' when messages.IndexOf("pg_last_wal_replay_lsn"u8) >= 0 => Position,
+                        (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => Position,
                         (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0"),
                         (byte)'Q' => s_answer,
                         _ => [],
@@ -369,7 +369,7 @@ public sealed class RelayAllocationTests
         }
 
         /// <summary>The host's place in the log, which nothing is written to.</summary>
-        private byte[] Position => Row(_isStandby ? "true" : "false", "0/10", "00000001", "0/10", "200ms");
+        private byte[] Position => Row(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms");
 
         private static byte[] Row(params string[] cells)
         {

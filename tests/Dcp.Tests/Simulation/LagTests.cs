@@ -94,7 +94,7 @@ public sealed class LagTests
         world.AdvanceSeconds(10);
         var before = Servers(world, standby);
 
-        watch.Hurry();
+        watch.Use(world.Pools.Reactors[0].Now);
         world.Run();
 
         Assert.Equal(before, Servers(world, standby));
@@ -107,6 +107,33 @@ public sealed class LagTests
         await using var world = Start("standby", out var standby);
         world.AdvanceSeconds(10);
         Assert.Equal((0, 0), Servers(world, standby));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_standby_whose_lag_is_unknown_gets_no_clients()
+    {
+        await using var world = Start("prefer-standby", out var standby);
+        standby.Schema.Log = null;
+        Use(world);
+        Use(world);
+        Assert.Equal((5, 0), Servers(world, standby));
+        Assert.Equal(1, world.Log.Count("server app/10.0.0.2 does not report its WAL position"));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_first_client_after_a_pause_gets_no_standby_that_has_fallen_behind_meanwhile()
+    {
+        await using var world = Start("prefer-standby", out var standby);
+        Use(world);
+        world.AdvanceSeconds(10);
+        Write(world, 200);
+        var client = world.Join();
+        world.AdvanceSeconds(1.5);
+        Assert.Equal("in", client.Ask("echo in").Row);
+
+        Assert.Contains(world.Database.Executed, text => text.EndsWith("echo in", StringComparison.Ordinal));
         world.AssertClean();
     }
 

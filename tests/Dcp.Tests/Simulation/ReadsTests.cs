@@ -1,20 +1,15 @@
 using System.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
-using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
+using static Dcp.Tests.Simulation.ReadsWorld;
 
 namespace Dcp.Tests.Simulation;
 
 /// <summary>One entry for reads and writes: the place of each request, and the results for clients.</summary>
 public sealed class ReadsTests
 {
-    private const string Hosts = "host=10.0.0.1,10.0.0.2 check_user=alice";
-
-    /// <summary>A read of the scripted database: it always succeeds, and returns one row.</summary>
-    private const string Read = "values a 0 1 3";
-
     [Fact]
     public async Task Transactions_that_are_declared_read_only_run_on_a_standby_and_all_else_on_the_primary()
     {
@@ -116,7 +111,9 @@ public sealed class ReadsTests
         world.Run();
         Assert.Equal(["BEGIN", "SET", "SELECT"], Enumerable.Range(0, 3).Select(_ => client.Take().Tag));
         Assert.Equal("COMMIT", client.Ask("commit").Tag);
-        Assert.Empty(world.Database.Executed);
+        Assert.All(world.Database.Executed, text =>
+            Assert.EndsWith(LogPosition.OfPrimary, text, StringComparison.Ordinal)
+        );
         Assert.Equal((0, 1), Count(world, standby, "echo"));
         world.AssertClean();
     }
@@ -174,7 +171,7 @@ public sealed class ReadsTests
 
         Assert.Null(client.Ask("update a 0").Error);
         world.Database.Schema.Log = new LogPosition(false, 200, 1);
-        Assert.Null(client.Ask(Read).Error);
+        Assert.Null(Wait(world, client, Read).Error);
         world.AdvanceSeconds(0.3);
         Assert.Null(client.Ask(Read).Error);
         Assert.Equal((2, 1), Count(world, standby, "values"));
@@ -212,7 +209,7 @@ public sealed class ReadsTests
             [
                 .. world
                     .Pools.TargetsOf(world.Pooler.Host.Catalog.Find("app")!)
-                    .Members.Select(member => member.Freshness.WhyLate(world.Pools.Reactors[0].Clock)),
+                    .Members.Select(member => member.Freshness.Verdict.Why),
             ];
     }
 
@@ -251,7 +248,7 @@ public sealed class ReadsTests
         world.Run();
         Assert.All(Enumerable.Range(0, 3), _ => Assert.Null(client.Take().Error));
         Assert.Equal((1, 0), Count(world, standby, "update"));
-        Assert.Equal((1, 1), Count(world, standby, "values"));
+        Assert.Equal((0, 2), Count(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -345,6 +342,7 @@ public sealed class ReadsTests
             client.Query("begin read only");
         world.AdvanceSeconds(1);
         Assert.Equal([1, 0], clients.Select(client => client.Answers));
+        Assert.Equal(1, world.Pool().Waiting);
         // Writes do not wait.
         Assert.Equal("in", Login(world).Ask("echo in").Row);
         clients[0].Take();
@@ -376,7 +374,7 @@ public sealed class ReadsTests
     }
 
     [Fact]
-    public async Task Hints_and_shared_names_decide()
+    public async Task A_hint_decides()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
@@ -384,16 +382,6 @@ public sealed class ReadsTests
         world.AdvanceSeconds(0.3);
         Assert.Null(client.Ask(Read).Error);
         Assert.Equal((1, 0), Count(world, standby, "values"));
-
-        SimClient[] both = [Login(world), Login(world)];
-        foreach (var one in both)
-            Assert.Null(one.Ask("set dcp.session to 'user-42'").Error);
-        world.AdvanceSeconds(0.3);
-        Assert.Null(both[1].Ask(Read).Error);
-        Assert.Equal((0, 1), Count(world, standby, "values"));
-        Assert.Null(both[0].Ask("update a 0").Error);
-        Assert.Null(both[1].Ask(Read).Error);
-        Assert.Equal((1, 1), Count(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -491,12 +479,13 @@ public sealed class ReadsTests
     }
 
     [Fact]
-    public async Task A_lock_on_a_standby_is_refused_and_the_next_transaction_takes_it_on_the_primary()
+    public async Task A_lock_after_a_read_on_a_standby_is_refused_and_the_next_transaction_takes_it_on_the_primary()
     {
         const string sql = "echo pg_advisory_xact_lock(1)";
         await using var world = Start("declared", out var standby);
         var client = Login(world);
         Assert.Null(client.Ask("begin read only").Error);
+        Assert.Null(client.Ask(Read).Error);
         Assert.Equal(SqlState.FeatureNotSupported, client.Ask(sql).SqlState);
         client.Ask("rollback");
         Assert.Equal((0, 1), Count(world, standby, "begin"));
@@ -550,46 +539,5 @@ public sealed class ReadsTests
             Assert.Null(client.Ask("commit").Error);
             return row;
         }
-    }
-
-    /// <summary>Logs in, and waits for a while: a new client may have written on another connection.</summary>
-    private static SimClient Login(World world)
-    {
-        var client = world.Login();
-        world.AdvanceSeconds(0.5);
-        client.Ask("echo ready");
-        world.AdvanceSeconds(0.5);
-        world.Database.Executed.Clear();
-        return client;
-    }
-
-    private static (int Primary, int Standby) Count(World world, ScriptedDatabase standby, string verb) =>
-        (world.Database.ExecutedOf(verb).Count(), standby.ExecutedOf(verb).Count());
-
-    private static long Places(World world, ReadPlace place)
-    {
-        var app = world.Pooler.Host.Catalog.Databases.Single(database => database.Name == "app");
-        return app.Reads!.Pools.Single().CountOf(place);
-    }
-
-    private static WorldOptions Options(string reads) =>
-        new() { Databases = $"app = {Hosts} reads={reads}", Settings = "default_pool_size = 4" };
-
-    private static World Start(string reads, out ScriptedDatabase standby)
-    {
-        var world = World.Start(Options(reads));
-        standby = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
-        standby.ChecksOwners = world.Database.ChecksOwners = false;
-        SetRole(world.Database, isStandby: false, timeline: 1);
-        SetRole(standby, isStandby: true, timeline: 1);
-        world.Run();
-        return world;
-    }
-
-    private static void SetRole(ScriptedDatabase database, bool isStandby, uint timeline, ulong position = 100)
-    {
-        database.Defaults[TargetRole.Recovery] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        database.Schema.Log = new LogPosition(isStandby, position, timeline);
     }
 }

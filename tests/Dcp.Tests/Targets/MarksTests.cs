@@ -1,10 +1,15 @@
+using System.Buffers;
 using Dcp.Server.Targets;
+using Dcp.Wire;
 
 namespace Dcp.Tests.Targets;
 
 /// <summary>Results of marks for a standby: the commits that it has, and its lag.</summary>
 public sealed class MarksTests
 {
+    private const long Never = Progress.Never;
+    private const long FlushDelay = 60;
+
     private readonly Marks _marks = new();
 
     [Fact]
@@ -12,20 +17,21 @@ public sealed class MarksTests
     {
         Add((10, 100), (20, 100), (30, 250), (40, 300));
 
-        Assert.Equal((null, 10L), Of(99));
-        Assert.Equal((20L, 30L), Of(249));
-        Assert.Equal((30L, 40L), Of(250));
-        Assert.Equal((40L, null), Of(1000));
+        Assert.Equal(new(Never, 10, 10), Of(99));
+        Assert.Equal(new(20, 30, 30), Of(249));
+        Assert.Equal(new(30, 40, 40), Of(250));
+        Assert.Equal(new(40, null, null), Of(1000));
     }
 
     [Fact]
-    public void Positions_on_another_timeline_say_nothing()
+    public void Positions_on_another_timeline_or_of_another_cluster_say_nothing()
     {
         Add((10, 100));
-        Assert.True(_marks.Add(new Mark(20, 90, 90, 20), 2));
+        Add(20, Primary(90) with { Timeline = 2 });
 
-        Assert.Null(_marks.CoveredBy(new LogPosition(true, 1000, 1)));
-        Assert.Equal((20L, null), Of(90, timeline: 2));
+        Assert.Equal(new(Never, 20, 20), Of(1000));
+        Assert.Equal(20, _marks.ProgressOf(new(true, 90, 2)).Covered);
+        Assert.Equal(Never, _marks.ProgressOf(new(true, 90, 2) { System = 7 }).Covered);
     }
 
     [Fact]
@@ -33,8 +39,18 @@ public sealed class MarksTests
     {
         Add((10, 100), (20, 200), (30, 150));
 
-        Assert.Equal((30L, null), Of(150));
-        Assert.Equal((10L, 30L), Of(149));
+        Assert.Equal(new(30, null, null), Of(150));
+        Assert.Equal(new(10, 30, 30), Of(149));
+    }
+
+    [Fact]
+    public void After_a_restart_equal_numbers_of_transactions_do_not_prove_that_nothing_has_committed()
+    {
+        Add((10, 100));
+        _marks.Interrupt();
+        Add(20, Primary(100) with { Position = 200, Flushed = 200 });
+
+        Assert.Equal(10, Of(100).Covered);
     }
 
     [Fact]
@@ -43,23 +59,51 @@ public sealed class MarksTests
         for (var i = 1; i <= 100 * Marks.Most; i++)
             Add((i, (ulong)i));
 
-        var (covered, missing) = Of(50 * Marks.Most);
-        Assert.InRange(covered!.Value, 45 * Marks.Most, 50 * Marks.Most);
-        Assert.InRange(missing!.Value, covered.Value + 1, 55 * Marks.Most);
-        Assert.Equal((100L * Marks.Most, null), Of(ulong.MaxValue));
+        var (covered, missing, _) = Of(50 * Marks.Most);
+        Assert.InRange(covered, 45 * Marks.Most, 50 * Marks.Most);
+        Assert.InRange(missing!.Value, covered + 1, 55 * Marks.Most);
+        Assert.Equal(new(100L * Marks.Most, null, null), Of(ulong.MaxValue));
     }
 
     /// <summary>Reads write to the log as well, and no commit waits for that part to be on the disk.</summary>
     [Fact]
-    public void A_standby_misses_nothing_while_the_end_of_the_log_is_not_on_the_disk()
+    public void A_standby_with_all_transactions_misses_nothing_although_the_end_of_the_log_is_not_on_the_disk()
     {
         Add((10, 100));
-        _marks.Add(new Mark(90, 300, 200, 30), 1);
-        _marks.Add(new Mark(100, 300, 200, 40), 1);
+        Add(20, new(false, 300, 1) { Flushed = 200, Snapshot = new(150, 150, 0) });
 
-        Assert.Equal((40L, null), Of(200));
-        Assert.Equal((10L, 90L), Of(199));
-        Assert.Equal((100L, null), Of(300));
+        Assert.Equal(new(20, null, null), Of(200, oldest: 150));
+        Assert.Equal(new(10, 20, 20), Of(199, oldest: 149));
+    }
+
+    [Fact]
+    public void A_commit_that_is_not_on_the_disk_is_missing_for_any_time_but_is_no_lag()
+    {
+        Add((10, 100));
+        LogPosition primary = new(false, 300, 1) { Flushed = 100, Snapshot = new(101, 101, 0) };
+        Add(20, primary);
+        Add(1000, primary);
+        Assert.Equal(new(10, 20, null), Of(100, oldest: 100));
+
+        Add(1010, primary with { Flushed = 300 });
+        Assert.Equal(new(10, 20, 1010), Of(100, oldest: 100));
+        Assert.Equal(new(1010, null, null), Of(300, oldest: 101));
+    }
+
+    [Fact]
+    public void While_an_older_transaction_runs_the_commits_are_on_the_disk_after_the_delay()
+    {
+        LogPosition primary = new(false, 300, 1) { Flushed = 200, Snapshot = new(5, 9, 1) };
+        Add(20, primary);
+        Add(20 + FlushDelay - 1, primary);
+        Assert.Equal(Never, Of(200, oldest: 5).Covered);
+
+        Add(20 + FlushDelay, primary);
+        Assert.Equal(20 + FlushDelay, Of(200, oldest: 5).Covered);
+
+        // The old transaction commits, which does not change the highest number.
+        Add(100, primary with { Position = 400, Flushed = 400, Snapshot = new(9, 9, 0) });
+        Assert.Equal(20 + FlushDelay, Of(399, oldest: 5).Covered);
     }
 
     [Theory]
@@ -67,19 +111,17 @@ public sealed class MarksTests
     [InlineData("1s", 3000)]
     public void A_primary_says_when_commits_are_on_its_disk(string delay, int milliseconds)
     {
-        var position = LogPosition
-            .Parse([
-                ["false", "0/20", "1", "0/10", delay],
-            ])!
-            .Value;
-        Assert.Equal((0x20ul, 0x10ul), (position.Position, position.Flushed));
+        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay)!.Value;
+
+        Assert.Equal((0x20ul, 0x10ul, -42L), (position.Position, position.Flushed, position.System));
+        Assert.Equal(new Snapshot(5, 9, 2), position.Snapshot);
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), position.FlushDelay);
     }
 
     [Theory]
-    [InlineData("16/B374D848", "false", false, 0x16B374D848ul)]
-    [InlineData("0/0", "true", true, 0ul)]
-    [InlineData(null, "true", true, 0ul)]
+    [InlineData("16/B374D848", "f", false, 0x16B374D848ul)]
+    [InlineData("0/0", "t", true, 0ul)]
+    [InlineData(null, "t", true, 0ul)]
     public void A_position_is_read_as_PostgreSQL_writes_it(
         string? text,
         string recovery,
@@ -87,21 +129,37 @@ public sealed class MarksTests
         ulong position
     )
     {
-        string?[] answer = [recovery, text, "0000001A", null, "200ms"];
-        Assert.Equal(new LogPosition(isStandby, position, 26), LogPosition.Parse([answer]));
+        Assert.Equal(new LogPosition(isStandby, position, 26), Parse(new(false, 1, 26), recovery, text, null, "0:0:"));
         if (text is not null)
             Assert.Equal(text, new LogPosition(isStandby, position, 26).Text);
     }
 
+    [Theory]
+    [InlineData("f", null, "1:1:")]
+    [InlineData("f", "soon", "1:1:")]
+    [InlineData("t", "0/1", "1:")]
+    [InlineData("t", "0/1", null)]
+    public void Another_answer_is_no_position(string recovery, string? text, string? snapshot) =>
+        Assert.Null(Parse(default, recovery, text, null, snapshot));
+
+    private static LogPosition? Parse(LogPosition known, params string?[] cells)
+    {
+        ArrayBufferWriter<byte> row = new();
+        BackendMessages.WriteDataRow(row, cells);
+        return LogPosition.Parse(row.WrittenSpan[MessageScanner.HeaderSize..], known);
+    }
+
+    private static LogPosition Primary(ulong position) =>
+        new(false, position, 1) { Snapshot = new((long)position, (long)position, 0) };
+
     private void Add(params (long AskedAt, ulong Position)[] marks)
     {
         foreach (var (at, position) in marks)
-            _marks.Add(new Mark(at, position, position, at), 1);
+            Add(at, Primary(position));
     }
 
-    private (long? Covered, long? Missing) Of(ulong position, uint timeline = 1)
-    {
-        LogPosition standby = new(true, position, timeline);
-        return (_marks.CoveredBy(standby), _marks.MissedBy(_marks.FlushedBy(standby) ?? long.MinValue));
-    }
+    private void Add(long at, LogPosition primary) => _marks.Add(primary, at, at + FlushDelay);
+
+    private Progress Of(ulong position, long oldest = 0) =>
+        _marks.ProgressOf(new(true, position, 1) { Snapshot = new(oldest, oldest, 0) });
 }

@@ -11,7 +11,7 @@ internal sealed class ReadsShow()
         "database = entry of [databases]",
         "user = user that logs in to the database",
         "standby:q = ran on a standby",
-        "wrote:q = no standby had yet what the client wrote or saw",
+        "wrote:q = no standby had the latest commits in time",
         "lag:q = no standby could be used",
         "transaction:q = a transaction that was not declared read-only",
         "function:q = a read that calls a volatile function, locks rows or asks about the host",

@@ -76,13 +76,14 @@ internal sealed class TargetsShow()
             report is null ? null : Cell.Of(report.Downs),
             Cell.Of((long)member.Uptime.SinceChange.TotalSeconds),
             TimelineOf(member) is > 0 and var timeline ? Cell.Of((long)timeline) : null,
-            member.Freshness.Lag(clock) is { } lag ? Cell.Of((long)lag.TotalMilliseconds) : null,
-            member.Freshness.Position?.Text,
-            member.Freshness.WhyLate(clock),
+            member.Freshness.Verdict.Lag is { } lag ? Cell.Of((long)lag.TotalMilliseconds) : null,
+            member.Freshness.Verdict.Position?.Text,
+            member.Freshness.Verdict.Why,
         ];
     }
 
-    private static uint? TimelineOf(Member member) => member.Freshness.Position?.Timeline ?? member.Facts?.Timeline;
+    private static uint? TimelineOf(Member member) =>
+        member.Freshness.Verdict.Position?.Timeline ?? member.Facts?.Timeline;
 
     /// <summary>
     /// The state as on HAProxy's page: UP, UP 1/3, DOWN, DOWN 1/2, DRAIN, MAINT, no check. A primary that was replaced

@@ -13,6 +13,8 @@ internal static class ReadsChecks
                     "with CockroachDB, reads needs follower_reads=1 too: "
                         + "such reads miss what other connections have written in the last five seconds"
                 );
+            if (reads.Consistency == ReadsConsistency.Strong)
+                problems.Error("follower reads see the past: with CockroachDB, reads_consistency can only be session");
             return;
         }
 
@@ -23,7 +25,7 @@ internal static class ReadsChecks
             );
         if (reads.IsSwitchedOff && database is { SessionAttrs: SessionAttrs.Any, Targets.Count: > 1 })
             problems.Warning(
-                "with reads=off, writes go to any of its hosts, standbys included: add target_session_attrs=primary"
+                "with reads=off and target_session_attrs=any, writes go to standbys too: set target_session_attrs=primary"
             );
         if (reads.Mode == ReadsMode.Off)
             return;

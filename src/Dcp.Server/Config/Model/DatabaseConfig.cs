@@ -76,8 +76,20 @@ public sealed record DatabaseConfig
 
     public BalanceChoice LoadBalanceHosts { get; init; } = BalanceChoice.RoundRobin;
 
-    /// <summary>The role that a host must have for its servers to be used.</summary>
-    public SessionAttrs SessionAttrs { get; init; }
+    /// <summary>
+    /// The role that a host must have for its servers to be used. With <c>reads=off</c>, some hosts are probably
+    /// standbys, which must not begin to get writes.
+    /// </summary>
+    public SessionAttrs SessionAttrs =>
+        GivenSessionAttrs
+        ?? (
+            Reads.IsSwitchedOff && Targets.Count > 1 && Flavor != Flavor.CockroachDb
+                ? SessionAttrs.ReadWrite
+                : SessionAttrs.Any
+        );
+
+    /// <summary>The value of target_session_attrs; null if the entry has none.</summary>
+    public SessionAttrs? GivenSessionAttrs { get; init; }
 
     /// <summary>The kind of database.</summary>
     public Flavor Flavor { get; init; }

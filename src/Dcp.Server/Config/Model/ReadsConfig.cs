@@ -13,6 +13,16 @@ public enum ReadsMode
     Statement,
 }
 
+/// <summary>The commits that a read on a standby has to see.</summary>
+public enum ReadsConsistency
+{
+    /// <summary>Every commit that was confirmed before the read arrived.</summary>
+    Strong,
+
+    /// <summary>Those of the same connection, or of the same dcp.session. Others may be missing for max_lag.</summary>
+    Session,
+}
+
 /// <summary>The use of standbys by an entry of [databases].</summary>
 public sealed record ReadsConfig
 {
@@ -25,6 +35,15 @@ public sealed record ReadsConfig
 
     /// <summary>The entry says <c>reads=off</c>, which suggests that some of its hosts are standbys.</summary>
     public bool IsSwitchedOff { get; init; }
+
+    /// <summary>Null if the entry does not say: strong, or session for CockroachDB's follower reads.</summary>
+    public ReadsConsistency? Consistency { get; init; }
+
+    /// <summary>Time for which a read waits for a standby to catch up, before it runs on the primary.</summary>
+    public TimeSpan Wait { get; init; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The value of max_lag that applies.</summary>
+    public TimeSpan MostLag => MaxLag ?? s_mostOfReads;
 
     /// <summary>
     /// Number of a pool's servers on the primary that may serve reads while no standby is available; null for half of
@@ -46,5 +65,7 @@ public sealed record ReadsConfig
 
     /// <summary>Settings for measuring the lag of standbys; null if it is not measured.</summary>
     public LagConfig? Lag =>
-        MaxLag is null && Mode == ReadsMode.Off ? null : new LagConfig(MaxLag ?? s_mostOfReads, LagInter);
+        MaxLag is null && Mode == ReadsMode.Off
+            ? null
+            : new LagConfig(MostLag, LagInter, Mode == ReadsMode.Off ? null : Wait);
 }

@@ -124,7 +124,7 @@ internal static class DatabaseKeys
         Key(
             "target_session_attrs",
             Kinds.SessionAttrs,
-            (d, v) => d with { SessionAttrs = v },
+            (d, v) => d with { GivenSessionAttrs = v },
             "What a host must be, as in libpq (any). dcp asks it."
         ),
         Key(

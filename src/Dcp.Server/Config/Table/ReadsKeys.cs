@@ -9,15 +9,33 @@ internal static class ReadsKeys
         ("statement", ReadsMode.Statement)
     );
 
+    private static readonly ChoiceKind<ReadsConsistency> s_consistency = new(
+        ("strong", ReadsConsistency.Strong),
+        ("session", ReadsConsistency.Session)
+    );
+
     public static IReadOnlyList<Key<DatabaseConfig>> All { get; } =
     [
         Key(
             "reads",
             s_mode,
             (r, v) => r with { Mode = v, IsSwitchedOff = v == ReadsMode.Off },
-            "Sends reads to standbys and everything else to the primary, and lets each client see what it has written: "
+            "Sends reads to standbys and everything else to the primary: "
                 + "`declared` takes transactions and sessions that are declared read-only, `statement` also single "
                 + "statements that only read (off). See docs/reads.md."
+        ),
+        Key(
+            "reads_consistency",
+            s_consistency,
+            (r, v) => r with { Consistency = v },
+            "`strong`: a read sees every commit that was confirmed before it arrived. `session`: it sees those of its "
+                + "own connection, and may miss others for `max_lag` (strong)."
+        ),
+        Key(
+            "reads_wait",
+            Kinds.CheckTime,
+            (r, v) => r with { Wait = v },
+            "Time for which a read waits for a standby to catch up, before it runs on the primary (20ms)."
         ),
         Key(
             "reads_on_primary",
@@ -42,14 +60,14 @@ internal static class ReadsKeys
             "max_lag",
             new OptionalKind<TimeSpan>(Kinds.CheckTime),
             (r, v) => r with { MaxLag = v },
-            "A standby that is further behind the primary gets no clients (1s with `reads`, otherwise not limited). "
+            "A standby whose lag is higher or unknown gets no clients (1s with `reads`, otherwise not limited). "
                 + "dcp logs in as check_user, or user, to ask the hosts; a bare number is in milliseconds."
         ),
         Key(
             "lag_inter",
             Kinds.CheckTime,
             (r, v) => r with { LagInter = v },
-            "Time between two looks at how far the standbys are behind (100ms)."
+            "Interval at which dcp polls the WAL position of each host (100ms)."
         ),
     ];
 
@@ -67,10 +85,10 @@ internal static class ReadsKeys
         database with
         {
             Reads = reads,
-            SessionAttrs =
+            GivenSessionAttrs =
                 reads.Mode != ReadsMode.Off
                 && database is { SessionAttrs: SessionAttrs.Any, Flavor: not Flavor.CockroachDb }
                     ? SessionAttrs.ReadWrite
-                    : database.SessionAttrs,
+                    : database.GivenSessionAttrs,
         };
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -146,7 +147,7 @@ internal sealed class CatalogueReader
         sql = server.IsCockroach ? sql : $"SET LOCAL client_encoding='{encoding}';{sql}";
         return ServerQuery.AskAsync(
             server,
-            server.InRecovery == true ? $"SET TRANSACTION {StateQuestion.OnStandby};{sql}" : sql,
+            server.InRecovery == true ? TargetRole.ForStandby(sql) : sql,
             limit: server.HasServed ? TimeSpan.Zero : null
         );
     }

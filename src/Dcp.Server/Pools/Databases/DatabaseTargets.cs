@@ -22,6 +22,8 @@ internal static class DatabaseTargets
         )
         {
             Changed = member => Changed(pools, database, member),
+            Watches = pools.LagWatches,
+            LagAccess = entry => LagAccessAsync(pools, database, entry),
             IsInUse = () => database.Clients.Taken > 0,
             Reconfigured = () =>
             {
@@ -126,6 +128,26 @@ internal static class DatabaseTargets
                 AskRole = false,
             }
         );
+
+    /// <summary>The login of a lag watch. It lasts, so it can use a password that expires, as a server does.</summary>
+    private static async Task<(CheckAccess?, string?)> LagAccessAsync(
+        PoolSet pools,
+        Database database,
+        TargetEntry entry
+    )
+    {
+        var access = AccessOf(pools, database, entry) with { MayLackDatabase = false };
+        var (user, config) = (access.Credentials.User, database.Config);
+        var hasOwn =
+            entry.Check.Password is not null
+            || (user != config.User && pools.Catalog.Config.Secrets.Find(user) is not null);
+        if (hasOwn || !config.PasswordSource.IsSet)
+            return (access, null);
+        var answer = await ExpiringLogin.AskAsync(pools, database, user, entry.Target);
+        return answer.Password is { } password
+            ? (access with { Credentials = ServerCredentials.FromPassword(user, password) }, null)
+            : (null, $"no password for user \"{user}\": {answer.Problem}");
+    }
 
     /// <summary>The user, password and encryption for checks and dcp's other questions.</summary>
     private static CheckAccess AccessOf(PoolSet pools, Database database, TargetEntry entry)

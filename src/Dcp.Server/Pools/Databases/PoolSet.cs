@@ -33,6 +33,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
 
     internal Turns Turns { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
 
+    internal LagWatches LagWatches { get; } = new();
+
     internal LoginNotices Notices { get; } = new();
 
     internal ConnectionIds ConnectionIds { get; } = new();

@@ -126,7 +126,7 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
             // It has no guarantee under max_host_connections.
             IsAuto = true,
             DbNameAsWritten = entry.DbName,
-            SessionAttrs = entry.Flavor == Flavor.CockroachDb ? SessionAttrs.Any : SessionAttrs.Standby,
+            GivenSessionAttrs = entry.Flavor == Flavor.CockroachDb ? SessionAttrs.Any : SessionAttrs.Standby,
             Reads = ReadsConfig.None,
             // Its transactions are counted with those of the primary, so its size cannot be adjusted automatically.
             Own = entry.Own.With("reads", s =>

@@ -101,6 +101,20 @@ internal static class Cleaning
         pool.Return(server);
     }
 
+    /// <summary>Gives a server back that is in a transaction, and owes no reply.</summary>
+    internal static async Task RollBackAsync(ServerConnection server)
+    {
+        if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
+            server.Pool.Discard(server, $"transaction could not be rolled back: {error.Message}");
+        else
+            await ReturnAsync(server, isNeeded: true, keepsSequences: true);
+    }
+
+    /// <summary>
+    /// A new seed for random(), so that the next client's numbers do not follow from another's setseed().
+    /// </summary>
+    internal static string NewSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
+
     private static async Task<ErrorFields?> ResetAsync(ServerConnection server, string query)
     {
         if (query == DiscardAll && server.IsCockroach)
@@ -125,11 +139,9 @@ internal static class Cleaning
 
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepsSequences)
     {
-        // The next client's random() must not follow from another client's setseed().
-        var seed = RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0;
         var own = server.Own.ChangesFrom(ParameterValues.Empty);
         var sequences = keepsSequences ? "" : "DISCARD SEQUENCES;";
-        var sql = $"{Session}{sequences}SELECT pg_catalog.setseed({seed:F6});{own}{Prepared}";
+        var sql = $"{Session}{sequences}SELECT pg_catalog.setseed({NewSeed()});{own}{Prepared}";
         var answer = await ServerQuery.AskAsync(server, sql);
         if (!keepsSequences)
             server.SequencesOf = 0;

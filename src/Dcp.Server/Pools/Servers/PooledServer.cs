@@ -57,6 +57,11 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// <summary>The time of the login, as a timestamp.</summary>
     internal long ConnectedAt { get; set; }
 
+    /// <summary>
+    /// Its standby has reported a position after the server's login, so it has not restarted unnoticed.
+    /// </summary>
+    internal bool IsVouchedFor { get; set; }
+
     /// <summary>The server has run queries of clients.</summary>
     internal bool HasServed { get; set; }
 

@@ -15,7 +15,8 @@ namespace Dcp.Server.Session;
 /// Ended        first on a server that was idle      the end, before any sign of life;  on another server   5 times
 ///                                                   or 57P05 first, then the end
 /// Drained      on CockroachDB, nothing behind it    57P01 alone, then the end          on another server   5 times
-/// Refused      on a standby                         an error of standbys, or the end   on the primary      once
+/// Refused      on a standby, in a transaction       an error of standbys, the end, or  on the primary      once
+///              that has read nothing                none from one that is given up
 /// Stale        prepares or describes a statement    0A000                              with a new one      once
 ///              that the server has already
 /// Evicted      uses a statement on CockroachDB      26000                              prepared again      once
@@ -68,9 +69,6 @@ internal sealed class Rerun(ClientSession session)
     /// <summary>The server has prepared the request's statement again.</summary>
     private bool _isRenewed;
 
-    /// <summary>The request is part of a transaction that began before it.</summary>
-    private bool _isWithin;
-
     /// <summary>The number of servers that have ended before they began the request.</summary>
     private int _moves;
 
@@ -117,7 +115,6 @@ internal sealed class Rerun(ClientSession session)
             return false;
         }
 
-        _isWithin = !server.Replies.IsInSync;
         _taken = 0;
         session.Recording = Has(RerunReasons.Transaction) ? this : null;
         _unbegun.Begin(server, Has(RerunReasons.Ended));
@@ -171,10 +168,17 @@ internal sealed class Rerun(ClientSession session)
             ? _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
         var isQuery = _record.Present[0] == (byte)FrontendCode.Query;
-        var answer = HeldAnswer.Read(server, isQuery, hash, withResults: Has(Conflicts));
-        if (answer.IsPartial && IsUndecided(answer))
+        var mayMove = Has(RerunReasons.Refused) && session.Reads!.MayMove;
+        var answer = HeldAnswer.Read(server, isQuery, hash, withResults: mayMove || Has(Conflicts));
+        if (answer.IsPartial && mayMove && session.Reads!.IsGivenUp)
+        {
+            (_reason, _error) = (RerunReasons.Refused, answer.Error);
+            return Verdict.Again;
+        }
+
+        if (answer.IsPartial && (mayMove || IsUndecided(answer)))
             return Verdict.Wait;
-        (_reason, _error, _status) = (ReasonIn(server, answer), answer.Error, answer.Status);
+        (_reason, _error, _status) = (ReasonIn(server, answer, mayMove), answer.Error, answer.Status);
         if (_reason != RerunReasons.None)
             return Verdict.Again;
         Passes(answer);
@@ -251,9 +255,9 @@ internal sealed class Rerun(ClientSession session)
 
     /// <summary>An answer with results can only be taken back if all of it is held, which is for conflicts.</summary>
     private bool IsUndecided(in HeldAnswer answer) =>
-        answer.Error is { IsFatal: true } ? Has(RerunReasons.Refused) : Has(Conflicts) || !answer.HasResults;
+        answer.Error is not { IsFatal: true } && (Has(Conflicts) || !answer.HasResults);
 
-    private RerunReasons ReasonIn(ServerConnection server, in HeldAnswer answer)
+    private RerunReasons ReasonIn(ServerConnection server, in HeldAnswer answer, bool mayMove)
     {
         var reason = !answer.IsWhole
             ? RerunReasons.None
@@ -266,8 +270,8 @@ internal sealed class Rerun(ClientSession session)
             };
         if (reason != RerunReasons.None || !Has(RerunReasons.Refused))
             return reason;
-        if (!_isWithin)
-            return StandbyRead.WhyMoved(server, answer) is null ? RerunReasons.None : RerunReasons.Refused;
+        if (mayMove)
+            return StandbyRead.IsFailed(server, answer) ? RerunReasons.Refused : RerunReasons.None;
         StandbyRead.Note(session.Reads!, answer);
         return RerunReasons.None;
     }
@@ -338,14 +342,21 @@ internal sealed class Rerun(ClientSession session)
     /// <summary>Sends the request to the primary, because the standby has not answered it.</summary>
     internal RelayStep LeaveStandby(ServerConnection server)
     {
-        var isWell = server.Connection!.IsAlive && HeldAnswer.Drop(server) && server.IsUsable;
-        StandbyRead.Leave(session, _record.Present, _error);
+        var isWell = server.Connection!.IsAlive && HeldAnswer.Drop(server) && server.IsQuiet;
+        StandbyRead.Leave(session, server, _record.Present, _error);
+        if (!isWell && server.Connection.IsAlive)
+        {
+            // A statement that waits for a lock would outlive its connection.
+            _ = session.Host.Log.WatchAsync(CancelRequest.SendAsync(server), server.LogName);
+            server.Replies.Received(BackendCode.ErrorResponse);
+        }
+
         Replay.ForgetPrepared(session, null, _record.Present);
         PutBack();
         if (isWell)
-            Serve.GiveBack(session);
+            Serve.RollBack(session);
         else
-            Serve.LeaveServer(session, "standby has ended a read");
+            Serve.LeaveServer(session, "standby has not completed a read");
         return RelayStep.NeedServer;
     }
 
@@ -436,12 +447,7 @@ internal sealed class Rerun(ClientSession session)
 
         if (_record.Present[0] == (byte)FrontendCode.Parse)
             BackendMessages.WriteParseComplete(session.Connection);
-        BackendMessages.WriteErrorResponse(
-            session.Connection,
-            session.Waiter.IsCancelAsked
-                ? ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request")
-                : _error!
-        );
+        BackendMessages.WriteErrorResponse(session.Connection, session.Waiter.IsCancelAsked ? Serve.Canceled : _error!);
         session.Waiter.IsCancelAsked = false;
         Break();
         return RelayStep.Answered;

@@ -96,7 +96,11 @@ internal static class CancelRequest
         target.Canceled?.Invoke();
         if (!IsIdle(target))
             GivingUp.Note(target);
-        if (target.State == ClientState.Waiting || target.Rerun is { IsPausing: true })
+        if (
+            target.State == ClientState.Waiting
+            || target.Rerun is { IsPausing: true }
+            || target.Reads is { IsGuarding: true }
+        )
         {
             target.Waiter.IsCancelAsked = true;
             target.Signal.Set();

@@ -24,6 +24,10 @@ internal static class Welcome
             return false;
         }
 
+        // With max_lag alone, nothing checks a standby for each request.
+        if (session.Pool!.Database is { Config.Reads.Lag: { Wait: null } } database)
+            await session.Host.Pools.TargetsOf(database).AwaitLagAsync(session.Signal);
+
         if (await LearnAsync(session) is not { } reported)
             return false;
         session.Waiter.InLogin = false;

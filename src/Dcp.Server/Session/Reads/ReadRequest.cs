@@ -20,6 +20,7 @@ internal ref struct ReadRequest
     /// <summary>Reads go to CockroachDB, which only has serializable transactions by default.</summary>
     private readonly bool _isFollowing;
     private TransactionStart? _undeclared;
+    private bool _begins;
 
     private ReadRequest(ClientSession session, ReadRoute route)
     {
@@ -34,9 +35,15 @@ internal ref struct ReadRequest
     /// <summary><see cref="ReadPlace.Standby"/>, or the reason against it.</summary>
     /// <param name="undeclared">The transaction that the request begins on the primary and that its next statement may
     /// still declare read-only. Null if it runs anything else, or cannot run on a standby.</param>
-    internal static ReadPlace PlaceOf(ClientSession session, ReadRoute route, out TransactionStart? undeclared)
+    /// <param name="begins">The request begins a transaction block. Its further statements are not checked.</param>
+    internal static ReadPlace PlaceOf(
+        ClientSession session,
+        ReadRoute route,
+        out TransactionStart? undeclared,
+        out bool begins
+    )
     {
-        undeclared = null;
+        (undeclared, begins) = (null, false);
         ReadRequest request = new(session, route);
         if (!session.ToServer.IsBetweenMessages || request._config.Mode == ReadsMode.Off)
             return ReadPlace.Write;
@@ -44,7 +51,7 @@ internal ref struct ReadRequest
         // A client that listens must see the changes that a notification is about, and no standby accepts its LISTEN.
         if (!session.Channels.IsEmpty)
             return place == ReadPlace.Standby ? ReadPlace.Hint : place;
-        undeclared = request._undeclared;
+        (undeclared, begins) = (request._undeclared, request._begins);
         return place;
     }
 
@@ -65,7 +72,7 @@ internal ref struct ReadRequest
             switch (type)
             {
                 case FrontendCode.Query:
-                    return place is null ? PlaceOfText(type, body, rest, out _) : ReadPlace.Write;
+                    return place is null ? PlaceOfText(type, body, rest) : ReadPlace.Write;
                 case FrontendCode.Sync:
                     return place ?? ReadPlace.Write;
                 case FrontendCode.Bind
@@ -77,9 +84,9 @@ internal ref struct ReadRequest
                 case FrontendCode.Parse or FrontendCode.Bind:
                     isParsed = type == FrontendCode.Parse && body.Contains((byte)0);
                     parsed = isParsed ? body[..body.IndexOf((byte)0)] : default;
-                    var of = PlaceOfText(type, TextOf(_session, input), rest, out var begins);
+                    var of = PlaceOfText(type, TextOf(_session, input), rest);
                     // The following statements are part of the transaction that begins here.
-                    if (begins || of != ReadPlace.Standby)
+                    if (_begins || of != ReadPlace.Standby)
                         return of;
                     place = of;
                     break;
@@ -118,10 +125,8 @@ internal ref struct ReadRequest
     }
 
     /// <param name="rest">The input after the message that has the text.</param>
-    /// <param name="begins">The statement begins a transaction block.</param>
-    private ReadPlace PlaceOfText(FrontendCode type, ReadOnlySpan<byte> sql, ReadOnlySpan<byte> rest, out bool begins)
+    private ReadPlace PlaceOfText(FrontendCode type, ReadOnlySpan<byte> sql, ReadOnlySpan<byte> rest)
     {
-        begins = false;
         var wanted = _settings.WantsStandby;
         // Most texts begin with SELECT. They have no hint, and begin no transaction.
         var isSelect = ReadScan.IsSelect(sql);
@@ -137,7 +142,7 @@ internal ref struct ReadRequest
             return ReadPlace.Hint;
         if (!isSelect && TransactionStart.Of(sql) is { } start)
         {
-            begins = true;
+            _begins = true;
             return (start.IsSerializable && !_isFollowing) || _isSerializable || _route.NeedsPrimary
                     ? ReadPlace.Transaction
                 : start.IsReadOnly ?? (_settings.IsReadOnly || wanted == true) ? ReadPlace.Standby
@@ -146,11 +151,12 @@ internal ref struct ReadRequest
 
         if (_isSerializable)
             return ReadPlace.Transaction;
-        // If the client declares that it only reads, the standby enforces that. But a lock there excludes no other
-        // client.
+        // If the client declares that it only reads, the standby enforces that.
         var facts = _session.Gears.Read(sql);
         if (_settings.IsReadOnly || wanted == true)
-            return facts.IsPlain && !facts.Has(TextTraits.Advisory) ? ReadPlace.Standby : ReadPlace.Function;
+            return facts.IsPlain && !facts.NeedsPrimary(orHost: wanted != true)
+                ? ReadPlace.Standby
+                : ReadPlace.Function;
 
         if (_config.Mode != ReadsMode.Statement || !(isSelect || facts.Has(TextTraits.Query)))
             return ReadPlace.Write;

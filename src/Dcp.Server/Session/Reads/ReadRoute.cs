@@ -1,3 +1,4 @@
+using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -7,48 +8,23 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Chooses for each transaction of a client whether it gets a server on the primary or on a standby (<c>reads</c>). A
-/// standby is only chosen if it has all changes that the client has made, or seen on other hosts: times are compared
-/// with marks in the primary's log (<see cref="Marks"/>). One for each client with reads; on its reactor.
+/// Chooses for each transaction of a client whether it gets a server on the primary or on a standby (<c>reads</c>).
+/// <see cref="ReadRequest"/> says whether a standby may run it, and <see cref="StandbyChoice"/> whether one is fresh
+/// enough. One for each client with reads; on its reactor.
 /// </summary>
 internal sealed class ReadRoute
 {
-    /// <summary>Interval at which a waiting client looks for a suitable standby.</summary>
+    /// <summary>Interval at which a client looks for a turn on the primary, or for a standby instead.</summary>
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(2);
-
-    /// <summary>
-    /// Time after its last write in which a client may read from the primary without a pause. After it, the client
-    /// waits once until a standby has all that it has seen, because otherwise it would stay on the primary forever.
-    /// </summary>
-    private static readonly TimeSpan s_untilHold = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_longestHold = TimeSpan.FromMilliseconds(30);
-    private static readonly TimeSpan s_betweenHolds = TimeSpan.FromSeconds(1);
-
-    /// <summary>Time for which a standby is avoided after it has refused a login.</summary>
-    private static readonly TimeSpan s_avoid = TimeSpan.FromSeconds(5);
 
     private readonly ClientSession _session;
     private readonly Pool _main;
     private readonly PoolReads _counts;
-    private readonly TargetSet _targets;
-
-    /// <summary>
-    /// The reads go to any node of a CockroachDB cluster and see the past, by <see cref="StandbyReads.FollowerAge"/>.
-    /// </summary>
-    private readonly bool _isFollowing;
+    private readonly ReadHistory _history;
 
     /// <summary>The pool and the host of the client's standby; null if it has none yet.</summary>
     private Pool? _standbyPool;
     private Member? _standby;
-
-    /// <summary>
-    /// The host of the client's last server, with the last time of its use, and that of other hosts (timestamps). A
-    /// CockroachDB cluster is one host for all requests except follower reads.
-    /// </summary>
-    private object? _host;
-    private long _here;
-    private long _elsewhere;
-    private long _wroteAt;
     private ReadSettings _settings = ReadSettings.None;
 
     /// <summary>
@@ -56,13 +32,21 @@ internal sealed class ReadRoute
     /// none, or if it cannot run on a standby.
     /// </summary>
     private TransactionStart? _undeclared;
+
+    /// <summary>The reason why the next request goes to the primary, whatever it says; null if there is none.</summary>
     private ReadPlace? _next;
+    private bool _beginsBlock;
     private bool _isRead;
     private bool _hasTurn;
-    private long? _heldSince;
-    private long _holdAgainAt;
-    private Member? _avoided;
-    private long _avoidedUntil;
+    private bool _awaitsTurn;
+    private ReactorTimer? _look;
+
+    /// <summary>
+    /// The values of <see cref="Lease.Answers"/> for the request that the standby was chosen for, and for the last one
+    /// that has passed the <see cref="StandbyGuard"/>.
+    /// </summary>
+    private int? _chosenFor;
+    private int? _cleared;
 
     /// <summary>The request that a standby runs in the relay, until its answer belongs to the client.</summary>
     private Rerun? _relayed;
@@ -73,12 +57,14 @@ internal sealed class ReadRoute
         _main = Pool = session.Pool!;
         Reads = StandbyReads.Of(_main.Database, session.Host.Pools);
         _counts = Reads.Of(_main);
-        _targets = session.Host.Pools.TargetsOf(_main.Database);
-        _isFollowing = _main.Database.Config.Flavor == Flavor.CockroachDb;
+        _history = new ReadHistory(session.Host);
+        Transaction = new StandbyTransaction(session);
+        Choice = new StandbyChoice(session, this, _history);
+        Choice.Watch();
         // Another connection of the same application may have just written. Follower reads may miss that, because they
         // miss everything of the last seconds.
-        if (!_isFollowing || !isNew)
-            _here = _wroteAt = Now;
+        if (!Choice.IsFollowing || !isNew)
+            _history.Left(null, mayHaveWritten: true, Choice.Now);
     }
 
     /// <summary>The pool for the next request.</summary>
@@ -88,23 +74,43 @@ internal sealed class ReadRoute
 
     internal StandbyReads Reads { get; }
 
+    internal StandbyChoice Choice { get; }
+
+    internal StandbyTransaction Transaction { get; }
+
     /// <summary>
-    /// The client has used a feature that standbys do not have, or state that only exists on the host where it was
-    /// created. From then on all its transactions go to the primary.
+    /// The client has used a feature that standbys do not have. From then on all its transactions go to the primary.
     /// </summary>
     internal bool NeedsPrimary { get; private set; }
 
-    internal void UsePrimary() => NeedsPrimary = true;
+    /// <summary>The transaction that has to begin on the client's next server; null if there is none.</summary>
+    internal MovedTransaction? Moved { get; private set; }
 
-    /// <summary>
-    /// SQL that begins the client's present transaction on its next server, before its next request. The transaction
-    /// was empty when it left the last one. Null otherwise.
-    /// </summary>
-    internal string? Begins { get; private set; }
+    /// <summary>The request waits for a standby or for a turn on the primary, and is in no pool's queue.</summary>
+    internal bool IsHeld { get; private set; }
 
-    internal void HasBegun() => Begins = null;
+    /// <summary>The request waits in the <see cref="StandbyGuard"/>.</summary>
+    internal bool IsGuarding { get; set; }
 
-    private long Now => _session.Reactor.Clock.GetTimestamp();
+    /// <summary>The request in front has to pass the <see cref="StandbyGuard"/>.</summary>
+    internal bool NeedsGuard { get; private set; }
+
+    /// <summary>The relay has sent a request to a standby, whose answer it must <see cref="Hold"/>.</summary>
+    internal bool IsRelaying => _relayed is not null;
+
+    /// <summary>The client's standby is down or too far behind, so its answer may never come.</summary>
+    internal bool IsGivenUp =>
+        IsOnStandby && !Choice.IsFollowing && (_standby!.Freshness.Verdict.IsLate || !_standby.IsHealthy);
+
+    /// <summary>The primary can run the request that the client's standby has.</summary>
+    internal bool MayMove =>
+        Choice.IsFollowing ? _chosenFor == _session.Lease.Answers && !_beginsBlock : Transaction.MayMove;
+
+    /// <summary>The client's present settings for its reads.</summary>
+    internal ReadSettings Settings =>
+        ReferenceEquals(_settings.Made, _session.Parameters)
+            ? _settings
+            : _settings = ReadSettings.Of(_session.Parameters, _main.Database.Name);
 
     /// <summary>
     /// Creates the route for a client. Null if all its requests go to the primary, or to the hosts of its entry.
@@ -115,32 +121,62 @@ internal sealed class ReadRoute
             ? null
             : new ReadRoute(session, isNew);
 
+    internal void UsePrimary() => NeedsPrimary = true;
+
+    internal void HasBegun() => Moved = null;
+
+    /// <summary>Lets the request in front go to the client's standby.</summary>
+    internal void Clear() => (_cleared, NeedsGuard) = (_session.Lease.Answers, false);
+
+    /// <summary>Takes back the count of a request that gets another place.</summary>
+    internal void Recount(ReadPlace place) => _counts.Count(_session.Reactor.Index, place, -1);
+
+    /// <summary>Sends the next request to the primary, because a standby cannot run it.</summary>
+    /// <param name="moved">Its transaction, if that has begun before it.</param>
+    internal void SendToPrimary(ReadPlace why, MovedTransaction? moved) => (_next, Moved) = (why, moved);
+
     /// <summary>Chooses a pool for the next request. False if the client must wait; it is woken to try again.</summary>
     internal bool TryChoose()
     {
-        _undeclared = null;
-        var place = _next
-            ?? (Begins is null ? ReadRequest.PlaceOf(_session, this, out _undeclared) : ReadPlace.Standby);
+        var isOn = _main.Database.Config.Reads.Mode != ReadsMode.Off;
+        var place = !isOn ? ReadPlace.Write : _next ?? (IsHeld ? ReadPlace.Standby : PlaceOfNew());
         Member? standby = null;
-        if (place == ReadPlace.Standby)
+        if (place == ReadPlace.Standby || (place == ReadPlace.Lag && !TryTakeTurn()))
         {
-            (standby, place) = FindStandby();
-            if (standby is null && MustWait(place))
-            {
-                _session.Reactor.Schedule(s_look, _session.Signal.Set);
-                return false;
-            }
+            // A standby may come back while the client waits for its turn.
+            if (_awaitsTurn || (place == ReadPlace.Lag && !IsHeld))
+                Choice.Begin(reads: true);
+            var found = Choice.Find(_standby, isLong: _beginsBlock && Transaction.ReadsCommitted);
+            var awaitsTurn = found is (null, ReadPlace.Lag) && !TryTakeTurn();
+            if (found is null || awaitsTurn)
+                return Wait(awaitsTurn);
+            (standby, place) = found.Value;
         }
 
+        EndWait();
         _next = null;
-        _heldSince = null;
         // A statement that a standby has refused or not completed may be a write.
         _isRead = place is ReadPlace.Wrote or ReadPlace.Lag;
-        if (place == ReadPlace.Wrote)
-            _targets.LagWatch?.AskSoon();
         _counts.Count(_session.Reactor.Index, place);
         Pool = standby is null ? _main : Join(standby);
+        (_chosenFor, _cleared) = (Moved is null ? _session.Lease.Answers : null, null);
         return true;
+    }
+
+    /// <summary>Ends a wait in <see cref="TryChoose"/>, for whatever reason.</summary>
+    internal void EndWait()
+    {
+        if (_awaitsTurn)
+            _main.Held.Give();
+        IsHeld = _awaitsTurn = false;
+    }
+
+    /// <summary>Forgets the request in front, which is refused.</summary>
+    internal void Drop()
+    {
+        EndWait();
+        GiveTurn();
+        _next = null;
     }
 
     /// <summary>
@@ -152,8 +188,12 @@ internal sealed class ReadRoute
     /// <param name="isAlone">No earlier message waits to be sent.</param>
     internal bool Wants(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain, bool isAlone)
     {
+        NeedsGuard = false;
         if (IsOnStandby)
-            return !isAlone || !TryRelay(server, input, isPlain);
+            return !isAlone || server.Replies.IsBusy || MustGuard(server, input) || !TryRelay(server, input, isPlain);
+        if (!_isRead)
+            _history.WritesAs(Settings.Session, Choice.Now);
+
         // If the server is in sync, this is the request that begins the transaction.
         if (_undeclared is not null && !server.Replies.IsInSync)
         {
@@ -164,31 +204,6 @@ internal sealed class ReadRoute
 
         return PositionRequest.Is(ReadRequest.TextOf(_session, input));
     }
-
-    /// <summary>
-    /// Lets the relay send the request in front to a standby, with a copy for the primary in case the standby does not
-    /// run it. False if the request needs an exchange, because dcp may refuse it or it has not arrived whole, or if it
-    /// has to wait for the requests before it.
-    /// </summary>
-    private bool TryRelay(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain)
-    {
-        if (server.Replies.IsBusy)
-            return false;
-        ForgetRelayed();
-        var isQuery = input[0] == (byte)FrontendCode.Query;
-        // The first text of a transaction was searched when its place was chosen.
-        var isWithin = !server.Replies.IsInSync;
-        if (isQuery && (!isPlain || (isWithin && PositionRequest.Is(ReadRequest.TextOf(_session, input)))))
-            return false;
-        var rerun = _session.MakeRerun();
-        if (!rerun.BeginRead(server))
-            return false;
-        _relayed = rerun;
-        return true;
-    }
-
-    /// <summary>The relay has sent a request to a standby, whose answer it must <see cref="Hold"/>.</summary>
-    internal bool IsRelaying => _relayed is not null;
 
     /// <summary>
     /// Holds the answer of a standby until it is clear that it belongs to the client; then null. NeedInput: more of it
@@ -231,47 +246,24 @@ internal sealed class ReadRoute
         if (_undeclared is not { } start || server.Replies.Status != TransactionStatus.InTransaction)
             return false;
         _undeclared = null;
-        _counts.Count(_session.Reactor.Index, ReadPlace.Transaction, -1);
-        var (standby, place) = FindStandby();
-        if (standby is null && !MustWait(place))
+        Recount(ReadPlace.Transaction);
+        Choice.Begin(reads: false);
+        if (
+            Choice.Find(_standby, isLong: start.IsRepeatable != true) is (null, var place)
+            && (place != ReadPlace.Lag || TryTakeTurn())
+        )
         {
             _counts.Count(_session.Reactor.Index, place);
             _isRead = true;
             return false;
         }
 
-        Begins = start.Sql;
+        // The request in front sets the access mode.
+        start = start with { IsReadOnly = null };
+        Transaction.Adopt(start);
+        Moved = new MovedTransaction(start.Sql);
         return true;
     }
-
-    /// <summary>
-    /// The error for a statement that dcp refuses: one with an invalid setting of dcp's own, or one in a read-only
-    /// transaction that a standby would run although it must not. Null for all others. Also applies to statements on
-    /// the primary.
-    /// </summary>
-    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql, in TextFacts facts)
-    {
-        if (server.Replies.Status == TransactionStatus.Failed)
-            return null;
-        if ((ReadSettings.RefusalOf(sql) ?? PositionRequest.RefusalOf(server, sql)) is { } refusal)
-            return refusal;
-        var locks = facts.Has(TextTraits.Advisory);
-        if (!locks && (facts.Effects & StateEffects.Cursors) == 0)
-            return null;
-        UsePrimary();
-        if (!IsOnStandby)
-            return null;
-        return ErrorFields.Create(
-            "ERROR",
-            SqlState.FeatureNotSupported,
-            "this read-only transaction runs on a standby, where advisory locks and cursors WITH HOLD are refused",
-            locks ? "The lock would exclude no client of the primary." : "The client could not write while it is open.",
-            "Try again: the next transaction goes to the primary."
-        );
-    }
-
-    /// <summary>Sends the next request to the primary, because a standby has not answered it.</summary>
-    internal void SendToPrimary(ReadPlace why) => _next = why;
 
     /// <summary>
     /// True if the client waits in the queue of a standby that is no longer usable, and must choose again. Otherwise
@@ -282,13 +274,14 @@ internal sealed class ReadRoute
         if (_session.Waiter.Failure is not null)
         {
             _session.Waiter.Failure = null;
-            (_avoided, _avoidedUntil) = (_standby, Now + _session.Reactor.ToTicks(s_avoid));
+            Choice.Avoid(_standby!);
             return true;
         }
 
-        if (!IsUsable(_standby!) && Pool.Withdraw(_session.Waiter))
+        Choice.Watch();
+        if (!Choice.IsUsable(_standby!) && Pool.Withdraw(_session.Waiter))
             return true;
-        _session.Reactor.Schedule(s_look * 10, _session.Signal.Set);
+        LookAfter(s_look * 10);
         return false;
     }
 
@@ -296,150 +289,117 @@ internal sealed class ReadRoute
     internal void Left(ServerConnection server)
     {
         ForgetRelayed();
-        // The client's transaction is empty, so it has seen and written nothing there.
-        if (Begins is not null)
-        {
-            GiveTurn();
-            return;
-        }
-
-        var now = Now;
-        var host = _isFollowing && !IsOnStandby ? _targets : (object?)server.Member;
-        if (host is null || !ReferenceEquals(host, _host))
-        {
-            _elsewhere = Math.Max(_elsewhere, _here);
-            _host = host;
-        }
-
-        _here = now;
         GiveTurn();
-        if (_isRead || IsOnStandby)
+        if (Moved is not null)
+        {
+            // The client's transaction is empty, so it has seen and written nothing there.
+            _history.WritesAs(-1, Choice.Now);
             return;
-        _wroteAt = now;
-        // The client is likely to read soon.
-        if (_standby is not null)
-            _targets.LagWatch?.AskSoon();
-        if (Settings.Session >= 0)
-            _session.Host.SharedWrites.Wrote(Settings.Session, now);
+        }
+
+        var (writes, now) = (!_isRead && !IsOnStandby, Choice.Now);
+        // The client may have set its name in this lease.
+        if (writes)
+            _history.WritesAs(Settings.Session, now);
+        _history.Left(Choice.IsFollowing && !IsOnStandby ? Reads : server.Member, writes, now);
     }
 
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>
     internal void End()
     {
         ForgetRelayed();
-        GiveTurn();
+        Drop();
+        _history.WritesAs(-1, Choice.Now);
         LeaveStandby();
     }
 
-    /// <summary>The client's present settings for its reads.</summary>
-    internal ReadSettings Settings =>
-        ReferenceEquals(_settings.Made, _session.Parameters)
-            ? _settings
-            : _settings = ReadSettings.Of(_session.Parameters, _main.Database.Name);
-
-    /// <summary>
-    /// Returns the client's present standby if it is suitable, otherwise the nearest with the fewest clients.
-    /// </summary>
-    private (Member? Standby, ReadPlace Place) FindStandby()
+    /// <summary>The place that a request may have, according to its text.</summary>
+    private ReadPlace PlaceOfNew()
     {
-        var members = _targets.Members;
-        Member? best = null;
-        var isThere = false;
-        for (var i = 0; i < members.Count; i++)
+        if (Moved is not null)
         {
-            var member = members[i];
-            if (!IsUsable(member))
-                continue;
-            isThere |= member.Freshness.Silence is null;
-            if (!HasAll(member, ReferenceEquals(member, _host) ? _elsewhere : Math.Max(_here, _elsewhere)))
-                continue;
-            if (ReferenceEquals(member, _standby))
-                return (member, ReadPlace.Standby);
-            if (best is null || IsBetter(member, best))
-                best = member;
+            _beginsBlock = false;
+            Choice.Begin(reads: false);
+            return ReadPlace.Standby;
         }
 
-        return best is not null ? (best, ReadPlace.Standby) : (null, isThere ? ReadPlace.Wrote : ReadPlace.Lag);
+        var place = ReadRequest.PlaceOf(_session, this, out _undeclared, out _beginsBlock);
+        if (place != ReadPlace.Standby)
+            return place;
+        if (_beginsBlock && !Choice.IsFollowing)
+            Transaction.See(_session.Connection.Input, TransactionStatus.Idle);
+        else
+            Transaction.SeeRead();
+        if (Transaction.NeedsPrimary)
+            return ReadPlace.Function;
+        Choice.Begin(Transaction.Reads);
+        return place;
     }
 
-    private static bool IsBetter(Member member, Member other) =>
-        member.Distance != other.Distance
-            ? member.Distance < other.Distance
-            : member.Freshness.Readers < other.Freshness.Readers;
-
-    private bool IsUsable(Member member) =>
-        (_isFollowing || member.Role is { InRecovery: true })
-        && member is { IsOpen: true, Failures: 0 }
-        && (!ReferenceEquals(member, _avoided) || Now > _avoidedUntil);
-
-    /// <summary>
-    /// The standby has the client's own changes, those that it can have seen on other hosts up to this time, and those
-    /// that its settings require.
-    /// </summary>
-    private bool HasAll(Member standby, long seen)
+    /// <summary>The request in front has arrived after the choice of its standby, or the server is new.</summary>
+    private bool MustGuard(ServerConnection server, ReadOnlySpan<byte> input)
     {
-        var settings = Settings;
-        // During a takeover, clients of the other process may write under the same name.
-        if (settings.Session >= 0 && (_session.Host.Pools.IsDeparting || _session.Host.CancelAtPredecessor is not null))
+        var number = _session.Lease.Answers;
+        if (Choice.IsFollowing || _cleared == number)
             return false;
-        var written =
-            settings.Session >= 0 ? Math.Max(_wroteAt, _session.Host.SharedWrites[settings.Session]) : _wroteAt;
-        if (_isFollowing)
-            return settings.LeastPosition == 0
-                && Reads.FollowerAge is { } age
-                && Now - _session.Reactor.ToTicks(age) > Math.Max(written, seen);
-        return standby.Freshness.Covered > written
-            && standby.Freshness.Flushed > seen
-            && (settings.LeastPosition == 0 || standby.Freshness.Position?.Position >= settings.LeastPosition);
+        if (_chosenFor == number)
+            return NeedsGuard = !server.IsVouchedFor && Transaction.Reads;
+        Transaction.See(input, server.Replies.Status);
+        Choice.Begin(Transaction.Reads);
+        return NeedsGuard = Transaction.Reads || (Transaction.NeedsPrimary && Transaction.MayMove);
     }
 
     /// <summary>
-    /// Decides whether the client waits, because no standby is suitable now. It does if the primary already serves
-    /// enough reads, or if the waiting time is very short.
+    /// Lets the relay send the request in front to a standby, with a copy for the primary in case the standby does not
+    /// run it. False if the request needs an exchange, because dcp may refuse it or it has not arrived whole.
     /// </summary>
-    private bool MustWait(ReadPlace why)
+    private bool TryRelay(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain)
     {
-        if (why == ReadPlace.Lag)
-        {
-            if (_hasTurn || (_hasTurn = _counts.TryTakeTurn()))
-                return false;
-            if (_heldSince is null)
-                QueueLimit.Begin(_session);
-            _heldSince ??= Now;
-            return true;
-        }
-
-        // Follower reads are too old for a wait to help.
-        if (_isFollowing)
+        ForgetRelayed();
+        var isQuery = input[0] == (byte)FrontendCode.Query;
+        // The first text of a transaction was searched when its place was chosen.
+        var isWithin = !server.Replies.IsInSync;
+        if (isQuery && (!isPlain || (isWithin && PositionRequest.Is(ReadRequest.TextOf(_session, input)))))
             return false;
-        var now = Now;
-        var reactor = _session.Reactor;
-        if (_heldSince is { } since)
-        {
-            if (reactor.Elapsed(since, now) < s_longestHold)
-                return true;
-            _holdAgainAt = now + reactor.ToTicks(s_betweenHolds);
+        var rerun = _session.MakeRerun();
+        if (!rerun.BeginRead(server))
             return false;
-        }
-
-        if (now < _holdAgainAt || reactor.Elapsed(_wroteAt, now) < s_untilHold || !IsKeptByReads())
-            return false;
-        _heldSince = now;
-        _targets.LagWatch?.Hurry();
+        _relayed = rerun;
         return true;
     }
 
-    /// <summary>A standby has all changes that the client has made, but not all that it has read since.</summary>
-    private bool IsKeptByReads()
+    /// <summary>Lets the client wait, as it would in a pool's queue. Always false.</summary>
+    /// <param name="forTurn">It waits for a turn on the primary, which may take long.</param>
+    private bool Wait(bool forTurn)
     {
-        foreach (var member in _targets.Members)
+        if (!IsHeld)
         {
-            if (IsUsable(member) && HasAll(member, long.MinValue))
-                return true;
+            IsHeld = true;
+            _session.State = ClientState.Waiting;
+            _session.Waiter.Begin(_session.RequestedAt = _session.Reactor.Now);
+            _session.Begin(Activity.Queue);
         }
 
+        if (forTurn && !_awaitsTurn)
+            _main.Held.TryTake();
+        else if (_awaitsTurn && !forTurn)
+            _main.Held.Give();
+        _awaitsTurn = forTurn;
+        if (forTurn)
+            LookAfter(s_look);
         return false;
     }
+
+    private void LookAfter(TimeSpan time)
+    {
+        if (_look is not { IsPending: true })
+            _look = _session.Reactor.Schedule(time, _session.Signal.Set);
+    }
+
+    /// <summary>
+    /// Takes a place among the reads on the primary. There is no limit if standbys can never be used.
+    /// </summary>
+    private bool TryTakeTurn() => _hasTurn || Choice.IsHopeless || (_hasTurn = _counts.TryTakeTurn());
 
     private Pool Join(Member standby)
     {

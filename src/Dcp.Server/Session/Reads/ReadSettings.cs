@@ -32,6 +32,9 @@ internal sealed record ReadSettings(ParameterValues? Made, int Session, ulong Le
     /// <summary>Transactions are serializable, which standbys do not support.</summary>
     internal bool IsSerializable { get; private init; }
 
+    /// <summary>Transactions keep the snapshot of their first statement.</summary>
+    internal bool IsRepeatable { get; private init; }
+
     internal static ReadSettings Of(ParameterValues settings, string database) =>
         new(
             settings,
@@ -48,6 +51,7 @@ internal sealed record ReadSettings(ParameterValues? Made, int Session, ulong Le
                 _ => null,
             },
             IsReadOnly = settings["default_transaction_read_only"] == "on",
+            IsRepeatable = settings["default_transaction_isolation"] == "repeatable read",
             IsSerializable = settings["default_transaction_isolation"] == "serializable",
         };
 

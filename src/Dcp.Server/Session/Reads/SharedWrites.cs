@@ -1,3 +1,5 @@
+using Dcp.Server.Metrics;
+
 namespace Dcp.Server.Session;
 
 /// <summary>
@@ -9,8 +11,7 @@ internal sealed class SharedWrites
     private const int Places = 1 << 14;
 
     private readonly long[] _wroteAt = new long[Places];
-
-    internal long this[int place] => Volatile.Read(ref _wroteAt[place]);
+    private readonly int[] _writers = new int[Places];
 
     internal static int PlaceOf(string name)
     {
@@ -20,5 +21,15 @@ internal sealed class SharedWrites
         return (int)(hash % Places);
     }
 
-    internal void Wrote(int place, long at) => Volatile.Write(ref _wroteAt[place], at);
+    /// <summary>Null while a client may be writing.</summary>
+    internal long? LastOf(int place) =>
+        Volatile.Read(ref _writers[place]) > 0 ? null : Volatile.Read(ref _wroteAt[place]);
+
+    internal void Begin(int place) => Interlocked.Increment(ref _writers[place]);
+
+    internal void End(int place, long at)
+    {
+        Highest.Raise(ref _wroteAt[place], at);
+        Interlocked.Decrement(ref _writers[place]);
+    }
 }

@@ -5,31 +5,42 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Decides which requests run again on the primary after a standby has failed to answer them. A standby refuses writes,
-/// cancels queries that conflict with its replay, and may not have a new table yet. The client does not notice this.
+/// cancels queries that conflict with its replay, may not have a new table yet, and may freeze. The client does not
+/// notice this.
 /// </summary>
 internal static class StandbyRead
 {
-    /// <summary>
-    /// The reason to run a request on the primary, which is outside of a transaction; null if the answer is for the
-    /// client.
-    /// </summary>
-    internal static ReadPlace? WhyMoved(ServerConnection server, in HeldAnswer answer)
-    {
-        // A request that also begins a transaction block cannot be repeated this way.
-        var isOver = answer.IsWhole
-            ? answer is { Error: not null, Status: TransactionStatus.Idle }
-            : !server.Connection!.IsAlive;
-        return isOver && !answer.HasResults ? WhyOf(answer.Error) : null;
-    }
+    /// <summary>The request has to run on the primary, although the standby has ended it or its connection.</summary>
+    internal static bool IsFailed(ServerConnection server, in HeldAnswer answer) =>
+        (answer.IsWhole ? answer.Error is not null : !server.Connection!.IsAlive) && WhyOf(answer.Error) is not null;
 
     /// <summary>
-    /// Notes the answer to a request in a transaction on a standby. If standbys do not have what the client needs, its
-    /// next transactions go to the primary.
+    /// Notes the answer to a request in a transaction that cannot move. If standbys do not have what the client needs,
+    /// its next transactions go to the primary.
     /// </summary>
     internal static void Note(ReadRoute reads, in HeldAnswer answer)
     {
         if (answer.Error is { } error && WhyOf(error) == ReadPlace.Refused && !IsForReadOnly(error))
             reads.UsePrimary();
+    }
+
+    /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>
+    /// <param name="error">Null if the standby has not answered.</param>
+    internal static void Leave(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> request,
+        ErrorFields? error
+    )
+    {
+        var reads = session.Reads!;
+        var why = error is null && server.Connection!.IsAlive ? ReadPlace.Lag : WhyOf(error) ?? ReadPlace.Conflict;
+        // The client's role is serializable by default, so standbys refuse all its statements.
+        if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
+            reads.UsePrimary();
+        else if (why == ReadPlace.Refused && server.Replies.Status == TransactionStatus.Idle)
+            reads.Reads.Refused.Add(ReadRequest.TextOf(session, request));
+        reads.SendToPrimary(why, reads.Transaction.Begin);
     }
 
     /// <summary>
@@ -38,30 +49,19 @@ internal static class StandbyRead
     private static bool IsForReadOnly(ErrorFields error) =>
         error.SqlState == "25006" && error[ErrorFieldCode.Routine] != "PreventCommandDuringRecovery";
 
-    /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>
-    internal static void Leave(ClientSession session, ReadOnlySpan<byte> request, ErrorFields? error)
-    {
-        var reads = session.Reads!;
-        var why = WhyOf(error)!.Value;
-        if (why == ReadPlace.Refused)
-            reads.Reads.Refused.Add(ReadRequest.TextOf(session, request));
-        reads.SendToPrimary(why);
-    }
-
     /// <summary>
-    /// The reason that a standby's error gives, or its loss without one. Null if the primary would return the same
-    /// error, or if the client has requested a standby.
+    /// The reason that a standby's error gives, or its loss without one. Null if the error certainly comes from the
+    /// client, its text or its data.
     /// </summary>
     private static ReadPlace? WhyOf(ErrorFields? error) =>
         error?.SqlState switch
         {
-            null => ReadPlace.Conflict,
             // Writes, locks, and tables that standbys do not support.
             "25006" or "0A000" or "55000" or "XX000" => ReadPlace.Refused,
-            SqlState.QueryCanceled or SqlState.SyntaxError => null,
-            // A conflict with the replay, a table that does not exist there yet, or the end of the standby.
-            ['4', '0' or '2', ..] or ['3', 'F' or 'D', ..] or ['5', '3' or '7', ..] or ['0', '8', ..] =>
-                ReadPlace.Conflict,
-            _ => null,
+            // The snapshot that a transaction imports only exists on the primary.
+            SqlState.InvalidParameterValue => ReadPlace.Conflict,
+            SqlState.QueryCanceled or SqlState.SyntaxError or ['2', '1' or '2' or '3' or '6', ..] or ['P', '0', ..] =>
+                null,
+            _ => ReadPlace.Conflict,
         };
 }

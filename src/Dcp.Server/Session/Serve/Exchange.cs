@@ -34,8 +34,10 @@ internal static class Exchange
 
         if (session.Reads is { } reads)
         {
+            if (reads.NeedsGuard)
+                return await StandbyGuard.RunAsync(session, server, reads);
             if (reads.MustLeavePrimary(server))
-                return await LateDeclaration.MoveAsync(session, server);
+                return await MovedTransaction.LeavePrimaryAsync(session, server);
             if (PositionRequest.TryReplace(session, server))
                 return RelayStep.Exchange;
         }

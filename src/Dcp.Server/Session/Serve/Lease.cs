@@ -9,9 +9,9 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// A client's time with a server. It begins with a server from the pool and ends in one of two ways:
-/// <see cref="Return"/>, after which the server is clean and may serve another client, or <see cref="Discard"/>.
-/// Nothing else takes a server from a session. One object for each client, reused for every lease. On the client's
-/// reactor.
+/// <see cref="Return"/> or <see cref="RollBack"/>, after which the server is clean for another client, or
+/// <see cref="Discard"/>. Nothing else takes a server from a session. One object for each client, reused for every
+/// lease. On the client's reactor.
 /// </summary>
 internal sealed class Lease(ClientSession session)
 {
@@ -99,6 +99,9 @@ internal sealed class Lease(ClientSession session)
     /// <summary>The number of servers lost in a row before they received anything of the client.</summary>
     internal int Lost { get; set; }
 
+    /// <summary>A number that changes with each answer, in all leases of the client.</summary>
+    internal int Answers { get; private set; }
+
     /// <summary>Begins a lease with this server.</summary>
     internal void Begin(ServerConnection server)
     {
@@ -160,6 +163,13 @@ internal sealed class Lease(ClientSession session)
             Pass(server, isLeaving);
     }
 
+    /// <summary>Gives the server back as soon as it has rolled back its transaction, and has been cleaned.</summary>
+    internal void RollBack()
+    {
+        var server = End();
+        _ = session.Host.Log.WatchAsync(Cleaning.RollBackAsync(server), server.LogName);
+    }
+
     /// <summary>Closes the server, which cannot be used any more.</summary>
     internal void Discard(string reason)
     {
@@ -218,6 +228,7 @@ internal sealed class Lease(ClientSession session)
     internal void Answered(int queries, int transactions)
     {
         Lost = 0;
+        Answers++;
         var counters = session.Counters;
         var now = session.Reactor.Now;
         var isBusy = _runs = Server!.Replies.IsBusy;

@@ -86,9 +86,9 @@ internal static class OwnAnswer
             BackendMessages.WriteParseComplete(session.Connection);
         }
 
-        session.Connection.Write([(byte)BackendCode.BindComplete, 0, 0, 0, 4]);
+        BackendMessages.WriteBindComplete(session.Connection);
         if (request.Describes && facts.Steps[0].Kind != StepKind.UnlockAll)
-            session.Connection.Write([(byte)BackendCode.NoData, 0, 0, 0, 4]);
+            BackendMessages.WriteNoData(session.Connection);
 
         Answer(session, facts, result, request.Length, request.Describes, format);
         return true;
@@ -179,7 +179,7 @@ internal static class OwnAnswer
                 );
 
             if (step.Kind == StepKind.UnlockAll)
-                client.Write([(byte)BackendCode.DataRow, 0, 0, 0, 10, 0, 1, 0, 0, 0, 0]);
+                BackendMessages.WriteDataRow(client, "");
 
             if (step.Tag is { } tag)
                 BackendMessages.WriteCommandComplete(client, tag);

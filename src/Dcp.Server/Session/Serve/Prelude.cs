@@ -1,9 +1,9 @@
 using System.Buffers;
-using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -18,9 +18,6 @@ internal sealed class Prelude
 {
     /// <summary>Longest reply to one of the statements, in bytes.</summary>
     private const int LongestReply = 32 * 1024;
-
-    /// <summary>PostgreSQL cuts a longer name in SET, but not in set_config.</summary>
-    private const int LongestName = 63;
 
     [ThreadStatic]
     private static List<KeyValuePair<string, string?>>? s_changes;
@@ -100,7 +97,7 @@ internal sealed class Prelude
 
         var joins = mayJoin && !server.OwesReports && server.Dirt == Dirt.None;
         if (!joins)
-            Write(server, server.InRecovery == true ? $"BEGIN {StateQuestion.OnStandby}" : "BEGIN");
+            Write(server, server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN");
 
         WriteChanges(server, wanted, changes);
         if (!joins)
@@ -230,9 +227,8 @@ internal sealed class Prelude
 
         if ((server.Dirt & Dirt.Settings) != 0)
         {
-            // The next client's random() must not follow from another client's setseed().
             Write(server, "RESET ALL");
-            Write(server, $"SET seed TO {RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}");
+            Write(server, $"SET seed TO {Cleaning.NewSeed()}");
         }
 
         foreach (var (name, value) in changes)
@@ -275,7 +271,7 @@ internal sealed class Prelude
             value is null ? null
             : SettingNames.IsList(name) ? ListOf(value)
             : Quote.Text(value);
-        if (name.Length <= LongestName && Ascii.IsValid(name) && (value is null || list is not null))
+        if (name.Length <= SettingReader.LongestName && Ascii.IsValid(name) && (value is null || list is not null))
             return list is null ? $"RESET {Quote.Name(name)}" : $"SET {Quote.Name(name)} TO {list}";
 
         return $"SELECT pg_catalog.set_config({Quote.Text(name)},{(value is null ? "NULL" : Quote.Text(value))},false)";
@@ -287,7 +283,11 @@ internal sealed class Prelude
         foreach (var item in value.Split(", "))
         {
             var name = item is ['"', .. var inner, '"'] ? inner : item;
-            if (name.Length is 0 or > LongestName || !Ascii.IsValid(name) || Keywords.Identifier(name) != item)
+            if (
+                name.Length is 0 or > SettingReader.LongestName
+                || !Ascii.IsValid(name)
+                || Keywords.Identifier(name) != item
+            )
                 return null;
         }
 

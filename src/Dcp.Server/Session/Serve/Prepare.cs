@@ -1,5 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -62,7 +63,7 @@ internal static class Prepare
             : server.Parameters;
         var changes = wanted.ChangesFrom(present);
         if (changes.Length > 0 && server is { InRecovery: true, Replies.Status: TransactionStatus.Idle })
-            changes = $"SET TRANSACTION {StateQuestion.OnStandby};{changes}";
+            changes = TargetRole.ForStandby(changes);
 
         var error = changes.Length > 0 ? await ServerQuery.RunAsync(server, changes) : null;
         session.Counters.Restores += changes.Length > 0 ? 1 : 0;
@@ -88,9 +89,9 @@ internal static class Prepare
             server.Channels = session.Channels;
         }
 
-        if (session.Reads is { Begins: { } begin })
+        if (session.Reads is { Moved: { } moved })
         {
-            if (!await LateDeclaration.BeginAsync(session, server, begin))
+            if (!await moved.BeginAsync(session, server))
                 return false;
             if (session.Lease.Server is null)
                 return true;

@@ -31,7 +31,9 @@ internal static class Rewriting
         ServerConnection server,
         ReadOnlySpan<byte> sql,
         in TextFacts facts
-    ) => session.Reads?.RefusalOf(server, sql, facts) ?? session.FollowedState?.RefusalOf(server, facts);
+    ) =>
+        (session.Reads is { } reads ? StandbyGuard.RefusalOf(reads, server, sql, facts) : null)
+        ?? session.FollowedState?.RefusalOf(server, facts);
 
     /// <summary>The request in front may be sent in a changed form.</summary>
     internal static bool MayChange(ClientSession session, ServerConnection server)

@@ -17,6 +17,10 @@ internal static partial class Serve
         "queue_timeout: no server became free, and the request was not run"
     );
 
+    /// <summary>The error for a request that is canceled before any server has begun it.</summary>
+    internal static ErrorFields Canceled { get; } =
+        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
+
     private static Next Waiting(ClientSession session)
     {
         var waiter = session.Waiter;
@@ -33,11 +37,8 @@ internal static partial class Serve
             return Link(session, server);
         }
 
-        if (session.Reads is { IsOnStandby: true } reads && reads.MustLeaveQueue())
-        {
-            BecomeIdle(session);
-            return Next.Turn;
-        }
+        if (session.Reads is { } reads && WaitingForRead(session, reads) is { } next)
+            return next;
 
         if (waiter.Failure is { } failure)
         {
@@ -49,6 +50,30 @@ internal static partial class Serve
         if (session.IsOver())
             return Next.End;
         return waiter.IsOverdue && TryRefuseOverdue(session) ? Next.Turn : Next.Wait;
+    }
+
+    /// <summary>
+    /// Lets a request choose between the primary and the standbys again. Null if it stays in its queue.
+    /// </summary>
+    private static Next? WaitingForRead(ClientSession session, ReadRoute reads)
+    {
+        if (reads.IsHeld)
+        {
+            if (session.Waiter.IsOverdue && TryRefuseOverdue(session))
+                return Next.Turn;
+
+            // The wait for a standby is part of the request's latency.
+            var since = session.Waiter.Since;
+            var next = AskForServer(session);
+            if (!reads.IsHeld)
+                session.Lease.AskedAt = since;
+            return next;
+        }
+
+        if (!reads.IsOnStandby || !reads.MustLeaveQueue())
+            return null;
+        BecomeIdle(session);
+        return Next.Turn;
     }
 
     /// <summary>
@@ -80,12 +105,12 @@ internal static partial class Serve
     }
 
     /// <summary>Refuses a cancelled request that no server has begun.</summary>
-    internal static void Refuse(ClientSession session) =>
-        Refuse(session, ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request"));
+    internal static void Refuse(ClientSession session) => Refuse(session, Canceled);
 
     private static void Refuse(ClientSession session, ErrorFields error)
     {
         session.Rerun?.End();
+        session.Reads?.Drop();
         var isQuery = session.ToServer.Refuse(session.Connection);
         BackendMessages.WriteErrorResponse(session.Connection, error);
         if (isQuery)

@@ -253,7 +253,8 @@ internal static partial class Serve
         !server.Connection!.Input.IsEmpty
         || !server.Connection.IsAlive
         || server.Replies.HasMade
-        || session.Lease.AwaitsNotification;
+        || session.Lease.AwaitsNotification
+        || session.Reads is { IsRelaying: true, IsGivenUp: true };
 
     /// <summary>Decides what follows after the server's input was handled.</summary>
     private static Next After(ClientSession session, RelayStep step)
@@ -362,6 +363,24 @@ internal static partial class Serve
         session.FollowedState?.TakeSeen();
         session.Reads?.Left(session.Lease.Server!);
         session.Lease.Discard(reason);
+        BecomeIdle(session);
+    }
+
+    /// <summary>
+    /// Ends the lease of a server that owes nothing and has nothing of the client's but a transaction. The next request
+    /// gets another server, and does not wait for the rollback.
+    /// </summary>
+    internal static void RollBack(ClientSession session)
+    {
+        if (session.Lease.Server!.Replies.IsInSync)
+        {
+            GiveBack(session);
+            return;
+        }
+
+        session.FollowedState?.TakeSeen();
+        session.Reads?.Left(session.Lease.Server!);
+        session.Lease.RollBack();
         BecomeIdle(session);
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Targets;
 
 namespace Dcp.Server.Sql;
 
@@ -39,12 +40,6 @@ internal static class StateQuestion
     private const string OfModules = " OR name OPERATOR(pg_catalog.~~) '%.%'::pg_catalog.text",
         ValueIfSet =
             "CASE WHEN source OPERATOR(pg_catalog.=) 'session'::pg_catalog.text THEN pg_catalog.current_setting(name) END";
-
-    /// <summary>
-    /// The mode of dcp's own transactions on a standby, which refuses queries if serializable is the default. Elsewhere
-    /// no level is named, because pg_settings would show it as the session's own from then on.
-    /// </summary>
-    internal const string OnStandby = "ISOLATION LEVEL READ COMMITTED";
 
     private const string Limit = "statement_timeout";
 
@@ -112,7 +107,7 @@ internal static class StateQuestion
     /// <param name="listsSettings">The question lists all settings, and would have that timeout among them.</param>
     internal static string InTime(string question, bool listsSettings, bool isStandby)
     {
-        var begin = isStandby ? $"BEGIN {OnStandby}" : "BEGIN";
+        var begin = isStandby ? TargetRole.BeginOnStandby : "BEGIN";
         var wantsLimit = listsSettings || question.Contains($"'{Limit}'", StringComparison.Ordinal);
         var limit = wantsLimit ? $"SELECT 's','{Limit}',pg_catalog.current_setting('{Limit}');" : "";
         return $"{begin};{limit}SET LOCAL {Limit}=0;{question};COMMIT";

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Dcp.Server.Sql;
 
 /// <summary>The kind of text that <see cref="NameReader"/> reads.</summary>
@@ -33,14 +31,6 @@ internal enum NamePlace : byte
 /// </summary>
 internal struct NameReader
 {
-    /// <summary>Beginnings of names that describe the host, and not the database.</summary>
-    private static readonly byte[][] s_ofHost = [.. (
-            "pg_stat pg_lock pg_blocking pg_backend pg_is_ pg_last_ pg_current_ pg_replication pg_wal pg_postmaster "
-            + "pg_conf pg_settings pg_file_settings pg_hba pg_prepared pg_cursors pg_listening pg_notification "
-            // A standby may already have a later value of a sequence.
-            + "pg_snapshot pg_control pg_ls_ pg_read_ txid_ inet_server last_value"
-        ).Split(' ').Select(Encoding.ASCII.GetBytes)];
-
     private NamePlace _place;
     private int _depth;
 
@@ -106,6 +96,9 @@ internal struct NameReader
     {
         if (reader.Kind == SqlTokenKind.EscapedWord)
             facts.Add(StateEffects.Unknown | facts.Lasting, "has a name with Unicode escapes");
+
+        if (reader.IsText && facts.RoutesReads && HostNames.IsSetting(reader.Token))
+            facts.Traits |= HostNames.Traits;
 
         _isAfterDot = reader.IsSymbol('.');
         if (_isAfterDot)
@@ -208,8 +201,8 @@ internal struct NameReader
         if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
             return;
 
-        if (facts.RoutesReads && IsOfHost(name))
-            facts.Traits |= TextTraits.Primary;
+        if (facts.RoutesReads && HostNames.Has(name))
+            facts.Traits |= HostNames.Traits;
 
         if (SqlReader.Begins(name, "pg_temp"u8) && name[7..] is [] or [(byte)'_', >= (byte)'0' and <= (byte)'9', ..])
         {
@@ -224,16 +217,5 @@ internal struct NameReader
         {
             facts.Add(StateEffects.Unknown, "may update pg_settings", isIndirect: true);
         }
-    }
-
-    private static bool IsOfHost(ReadOnlySpan<byte> name)
-    {
-        foreach (var start in s_ofHost)
-        {
-            if (SqlReader.Begins(name, start))
-                return true;
-        }
-
-        return false;
     }
 }

@@ -62,7 +62,7 @@ internal static class ReadMarks
             | (Is(first, 'u') & (Is(third, 'd') | Is(third, 's')))
             | (Is(first, 'd') & Is(third, 'l'))
             | (Is(first, 'l') & Is(third, 's'))
-            | (Is(first, 't') & Is(third, 'i'))
+            | (Is(first, 't') & (Is(third, 'i') | Is(third, 'a')))
             | (Is(first, 'p') & Is(third, (char)('_' | CaseBit)));
         return found.ExtractMostSignificantBits();
     }
@@ -85,7 +85,7 @@ internal static class ReadMarks
             'm' => Is(rest, "merge"u8),
             'f' => Is(rest, "for"u8),
             'p' => SqlReader.Begins(rest, "pg_"u8),
-            't' => SqlReader.Begins(rest, "txid_"u8),
+            't' => SqlReader.Begins(rest, "txid_"u8) || SqlReader.Begins(rest, "transaction_read"u8),
             'l' => SqlReader.Begins(rest, "last_value"u8),
             _ => false,
         };

@@ -6,7 +6,7 @@ namespace Dcp.Server.Sql;
 internal static class SettingReader
 {
     /// <summary>PostgreSQL cuts a longer name, also one that is a value.</summary>
-    private const int LongestName = 63;
+    internal const int LongestName = 63;
 
     private static readonly ulong s_setConfig = NameKey.Of("set_config");
     private static readonly ulong s_unlockAll = NameKey.Of("pg_advisory_unlock_all");

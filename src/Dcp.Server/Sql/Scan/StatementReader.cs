@@ -141,6 +141,9 @@ internal static class StatementReader
             case "refresh" or "vacuum" or "analyze" or "analyse" or "reindex" or "cluster":
                 NameReader.Read(ref reader, ref facts, NamePlace.Writes | NamePlace.NoCalls);
                 break;
+            case "notify" or "lock":
+                facts.Traits |= facts.RoutesReads ? HostNames.Traits : TextTraits.None;
+                goto default;
             default:
                 // The others only run what they name, and so do the statements of PL/pgSQL and CockroachDB.
                 facts.Traits |= facts.Depth == 0 ? TextTraits.Draws : TextTraits.None;

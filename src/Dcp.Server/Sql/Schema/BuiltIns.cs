@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Dcp.Server.Sql;
@@ -83,7 +84,7 @@ internal sealed partial class BuiltIns
     /// <param name="marks">As in <see cref="SchemaQuestion"/>.</param>
     internal static NameEffect Declared(string name, bool isVolatile, string marks, string? extension)
     {
-        var traits = TraitsOf(name, isVolatile);
+        var traits = TraitsOf(name, isVolatile) | (HostNames.Has(Encoding.UTF8.GetBytes(name)) ? HostNames.Traits : 0);
 
         // In C, what serves a row, a type or an index does nothing else, and no client calls it.
         if (marks.Contains('s') || !(Changing().IsMatch(name) || (isVolatile && !Harmless().IsMatch(name))))

@@ -120,7 +120,7 @@ internal sealed class KnownNames
             return this;
 
         KnownNames names = new(this);
-        var traits = change.IsOfFunction ? TextTraits.Primary | TextTraits.Draws : TextTraits.None;
+        var traits = change.IsOfFunction ? HostNames.Traits | TextTraits.Draws : TextTraits.None;
         NameEffect effect = new(change.Effects, traits, change.Effects == 0 ? null : "has just been changed");
 
         foreach (var target in change.Targets)

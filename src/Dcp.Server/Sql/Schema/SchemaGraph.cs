@@ -9,6 +9,11 @@ internal sealed class SchemaGraph
     /// <summary>A statement that may reach such an effect by chance neither keeps nor closes its server.</summary>
     private const StateEffects Drastic = StateEffects.Lasts | StateEffects.Keeps | StateEffects.HiddenName;
 
+    /// <summary>PostgreSQL's tables have lower ids, and its views this one or higher.</summary>
+    private const uint FirstSystemView = 10_000;
+
+    private static readonly NameEffect s_ofHost = new(StateEffects.None, HostNames.Traits);
+
     private readonly Dictionary<ulong, List<ulong>> _users = [];
     private readonly Dictionary<ulong, string> _names = [];
     private readonly HashSet<ulong> _harmless;
@@ -35,11 +40,14 @@ internal sealed class SchemaGraph
                 Connect(function.Key, NameKey.For(function.Key, NameUse.Read));
         }
 
+        foreach (var relation in _routesReads ? rows.Relations.Where(relation => relation.IsOfHost) : [])
+            Merge(Effects, NameKey.For(relation.Key, NameUse.Read), s_ofHost, null);
+
         foreach (var link in rows.Links)
             Connect(rows, builtIns, link);
 
         foreach (var key in Declarations.KeysOf(declarations.Writing))
-            Effects[key] = Find(Effects, key).With(new(StateEffects.None, TextTraits.Primary | TextTraits.Draws), null);
+            Effects[key] = Find(Effects, key).With(new(StateEffects.None, HostNames.Traits | TextTraits.Draws), null);
 
         foreach (var key in _harmless.Concat(_reading))
             Effects.TryAdd(key, Limited(key, builtIns.Find(key) ?? NameEffect.None));
@@ -108,6 +116,10 @@ internal sealed class SchemaGraph
             {
                 if (writes && id == builtIns.SettingsView)
                     Merge(Effects, user, new NameEffect(StateEffects.Unknown), "may update pg_settings");
+
+                // Most of PostgreSQL's own views describe the host.
+                if (_routesReads && id >= FirstSystemView)
+                    Merge(Effects, user, s_ofHost, null);
 
                 continue;
             }
@@ -178,7 +190,7 @@ internal sealed class SchemaGraph
             effects &= StateEffects.Rescopes;
 
         if (_reading.Contains(key))
-            traits &= ~TextTraits.Primary;
+            traits &= ~HostNames.Traits;
 
         return effects == effect.Effects && traits == effect.Traits
             ? effect

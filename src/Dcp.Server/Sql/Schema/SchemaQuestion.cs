@@ -58,7 +58,12 @@ internal static class SchemaQuestion
                 + "FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
                 + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e') END"
         ),
-        new(Relations, "pg_class", $"relkind IN ('r','p','v','m','f') AND oid>={Own}", "relname,relkind"),
+        new(
+            Relations,
+            "pg_class",
+            $"relkind IN ('r','p','v','m','f','S') AND oid>={Own}",
+            "relname,CASE relpersistence WHEN 'u' THEN 'S' ELSE relkind END"
+        ),
         new(
             't',
             "pg_trigger",

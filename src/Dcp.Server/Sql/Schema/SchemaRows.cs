@@ -22,6 +22,8 @@ internal sealed class SchemaRows
 
     internal IEnumerable<Function> Functions => _parts[SchemaQuestion.Functions].Values.Cast<Function>();
 
+    internal IEnumerable<Relation> Relations => _parts[SchemaQuestion.Relations].Values.Cast<Relation>();
+
     internal IEnumerable<Link> Links => _parts.Values.SelectMany(part => part.Values.OfType<Link>());
 
     internal int CountOf(char kind) => _parts[kind].Count;
@@ -66,7 +68,12 @@ internal sealed class SchemaRows
                 {
                     Runs = UsesOf(used),
                 },
-                [_, _, { } name, { } relationKind] => new Relation(name, NameKey.Of(name), relationKind == "m"),
+                [_, _, { } name, { } relationKind] => new Relation(
+                    name,
+                    NameKey.Of(name),
+                    relationKind == "m",
+                    relationKind == "S"
+                ),
                 [_, _, { } owner, [var role], var used] => new Link(IdOf(owner), role, UsesOf(used)),
                 _ => null,
             };
@@ -145,8 +152,9 @@ internal sealed class SchemaRows
         internal Uses Runs { get; init; } = Uses.None;
     }
 
-    /// <summary>A table or a view.</summary>
-    internal sealed record Relation(string Name, ulong Key, bool IsMaterialized) : Row;
+    /// <summary>A table, a view or a sequence.</summary>
+    /// <param name="IsOfHost">A sequence or an unlogged table, whose rows a standby does not have.</param>
+    internal sealed record Relation(string Name, ulong Key, bool IsMaterialized, bool IsOfHost) : Row;
 
     /// <summary>Something that runs when its owner is used, such as a trigger.</summary>
     /// <param name="Role">

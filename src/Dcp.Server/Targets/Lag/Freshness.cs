@@ -1,122 +1,50 @@
 namespace Dcp.Server.Targets;
 
-/// <summary>
-/// The lag of a standby behind its primary, as far as it has been measured. Written by its <see cref="LagWatch"/>; any
-/// thread may read.
-/// </summary>
+/// <summary>The lag of a member behind its primary, as far as it has been measured. Any thread.</summary>
 internal sealed class Freshness
 {
-    private volatile State _state = new();
-    private long _covered = long.MinValue;
-    private long _flushed = long.MinValue;
+    private volatile LagVerdict _verdict = new();
+    private volatile HostLog? _log;
     private int _readers;
-    private volatile string? _silence;
 
     /// <summary>Number of clients that read from the standby.</summary>
     internal int Readers => Volatile.Read(ref _readers);
 
+    /// <summary>The host in its <see cref="LagWatch"/>; null if it is not asked.</summary>
+    internal HostLog? Log
+    {
+        get => _log;
+        set => _log = value;
+    }
+
+    /// <summary>The result of the watch's last round.</summary>
+    internal LagVerdict Verdict
+    {
+        get => _verdict;
+        set => _verdict = value;
+    }
+
     internal void AddReader(int count) => Interlocked.Add(ref _readers, count);
+}
 
-    /// <summary>
-    /// The standby has every commit that was confirmed before this time (timestamp); <see cref="long.MinValue"/> if
-    /// unknown.
-    /// </summary>
-    internal long Covered => Volatile.Read(ref _covered);
+/// <summary>The state of a host's replay at one moment.</summary>
+internal sealed record LagVerdict
+{
+    /// <summary>The host's last reported position; null if there is none.</summary>
+    internal LogPosition? Position { get; init; }
 
-    /// <summary>The same for commits that were on the disk at that time, which includes all that wait for it.</summary>
-    internal long Flushed => Volatile.Read(ref _flushed);
+    /// <summary>Null if the lag is unknown or not measured now, or if the host is not a standby.</summary>
+    internal TimeSpan? Lag { get; init; }
 
-    /// <summary>The reason why the host does not report its position; null if it does, or was not asked.</summary>
-    internal string? Silence
-    {
-        get => _silence;
-        set => _silence = value;
-    }
+    /// <summary>The lag is above max_lag, or unknown. This only counts for a standby.</summary>
+    internal bool IsLate { get; init; }
 
-    /// <summary>The host's last reported position; null before the first one.</summary>
-    internal LogPosition? Position => _state.Position;
+    /// <summary>As a standby, it gets no connections.</summary>
+    internal bool Excludes { get; init; }
 
-    /// <summary>The standby's lag is above max_lag.</summary>
-    internal bool IsLate => _state.IsLate;
+    /// <summary>The reason for people why the host is late, or does not report its position; otherwise null.</summary>
+    internal string? Why { get; init; }
 
-    /// <summary>The standby's lag; null if it is unknown, or if the host is not a standby.</summary>
-    internal TimeSpan? Lag(TimeProvider clock) => _state.Lag(clock);
-
-    /// <summary>
-    /// The reason why the host gets no reads, for people; null if it does, or if its lag is not the reason.
-    /// </summary>
-    internal string? WhyLate(TimeProvider clock) =>
-        _state switch
-        {
-            { IsLate: false } => Silence is { } why ? $"position unknown: {why}" : null,
-            { IsOnOldTimeline: true } => "old timeline",
-            var late => $"lag {late.Lag(clock)?.TotalSeconds ?? 0:F1}s",
-        };
-
-    /// <summary>Handles a position that the host has reported.</summary>
-    internal void Learn(LogPosition position, Marks marks)
-    {
-        _state = _state with { Position = position };
-        if (!position.InRecovery)
-        {
-            Forget();
-            return;
-        }
-
-        if (marks.CoveredBy(position) is { } covered)
-            Volatile.Write(ref _covered, covered);
-        if (marks.FlushedBy(position) is { } flushed)
-            Volatile.Write(ref _flushed, flushed);
-    }
-
-    /// <summary>Forgets the results of earlier marks, because they are no longer valid.</summary>
-    internal void Forget()
-    {
-        Volatile.Write(ref _covered, long.MinValue);
-        Volatile.Write(ref _flushed, long.MinValue);
-    }
-
-    /// <summary>
-    /// Updates the state after a reported position, or with time. True if the standby now exceeds the limit, or no
-    /// longer does.
-    /// </summary>
-    /// <param name="limit">The value of max_lag; null for none.</param>
-    internal bool Judge(Marks marks, TimeSpan? limit, TimeProvider clock)
-    {
-        var before = _state;
-        var now = new State { Position = before.Position };
-        if (before.Position is { InRecovery: true } position)
-        {
-            now = now with
-            {
-                MissingSince = marks.MissedBy(Flushed),
-                IsOnOldTimeline = marks.Timeline != 0 && position.Timeline != marks.Timeline,
-            };
-            // A standby that catches up is only used again when it is well within the limit, so that its state does not
-            // change constantly.
-            now = now with { IsLate = limit is { } most && now.Lag(clock) > (before.IsLate ? most / 2 : most) };
-        }
-
-        _state = now;
-        return before.IsLate != now.IsLate;
-    }
-
-    /// <summary>Replaced as a whole, so that all values are from the same moment.</summary>
-    private sealed record State
-    {
-        internal LogPosition? Position { get; init; }
-
-        /// <summary>Time since which the standby lacks a change (timestamp); null if it has all of them.</summary>
-        internal long? MissingSince { get; init; }
-
-        internal bool IsLate { get; init; }
-
-        /// <summary>The host follows a primary that has been replaced, or none.</summary>
-        internal bool IsOnOldTimeline { get; init; }
-
-        internal TimeSpan? Lag(TimeProvider clock) =>
-            Position is not { InRecovery: true } ? null
-            : MissingSince is { } since ? clock.GetElapsedTime(since)
-            : TimeSpan.Zero;
-    }
+    /// <summary>The host has just been measured, or has failed to be.</summary>
+    internal bool IsDecided { get; init; }
 }

@@ -1,280 +1,232 @@
+using System.Net;
+using Dcp.Net;
 using Dcp.Server.Config;
+using Dcp.Server.Metrics;
 
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Measures the lag of a database's standbys while it has clients. It queries the end of the primary's log, which
-/// becomes a mark, and then each standby's replayed position. One watch serves all clients, regardless of their load.
-/// It lives on one reactor.
+/// Asks a primary for its state, which becomes a <see cref="Mark"/>, and its standbys for theirs. It asks all hosts
+/// every lag_inter while clients read, and in between as soon as a read needs a later answer. One question serves all
+/// reads that arrived before it was sent. It lives on the first reactor; <c>LagWatch.Readers.cs</c> has the members for
+/// other threads.
 /// </summary>
-internal sealed class LagWatch
+internal sealed partial class LagWatch
 {
-    /// <summary>Time limit for one answer. A slower host is queried again over a new connection.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(2);
+    /// <summary>Time after the last read for which the hosts are still asked.</summary>
+    private static readonly TimeSpan s_awake = TimeSpan.FromSeconds(3);
 
-    /// <summary>Time for which the hosts are still queried after the last client has left.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+    /// <summary>A standby that lacks a mark is asked again after this part of the mark's age.</summary>
+    private const int Backoff = 4;
 
-    private static readonly TimeSpan s_soonest = TimeSpan.FromMilliseconds(2);
+    private readonly Reactor _reactor;
+    private readonly PoolerLog _log;
+    private readonly Marks _marks = new();
+    private readonly Dictionary<EndPoint, HostLog> _hosts = [];
+    private readonly Action _step;
+    private ReactorTimer? _round;
+    private ReactorTimer? _poll;
 
-    /// <summary>The number of rounds in the usual interval after <see cref="AskSoon"/>.</summary>
-    private const int SoonRounds = 10;
+    /// <summary>The shortest lag_inter of the entries, and their longest reads_wait in ticks.</summary>
+    private TimeSpan _inter;
+    private long _patience;
 
-    private readonly TargetSet _set;
-    private readonly TargetServices _services;
-    private readonly CheckLoop _loop;
-    private readonly Dictionary<Member, LogSession> _sessions = [];
-    private long _usedAt;
-    private long _roundAt;
+    /// <summary>An entry has max_lag without reads, so its standbys have to be judged before any request.</summary>
+    private bool _isSleepless;
 
-    /// <summary>The time up to which clients need the changes on a standby (timestamp).</summary>
-    private long _neededUpTo;
-    private int _isHurried;
-
-    private LagWatch(TargetSet set, TargetServices services)
+    internal LagWatch(string hosts, TargetServices services)
     {
-        _set = set;
-        _services = services;
-        _usedAt = Clock.GetTimestamp();
-        _loop = new CheckLoop(
-            services.Reactors[0],
-            $"{set.Name} lag",
-            RoundAsync,
-            () => Config?.Inter ?? s_limit,
-            exception => services.Log.InternalError(exception, $"{set.Name} lag")
-        );
+        (Hosts, _reactor, _log, _step) = (hosts, services.Reactors[0], services.Log, Step);
+        _waiters = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
+        _poke = new Signal(_reactor);
+        _reactor.Post(() => Run(StepOnAsync()));
     }
 
-    internal Marks Marks { get; } = new();
+    internal string Hosts { get; }
 
-    private TimeProvider Clock => _services.Clock;
+    /// <summary>Lets a task run on its own.</summary>
+    internal void Run(Task task) => _ = _log.WatchAsync(task, $"{Hosts} lag");
 
-    private LagConfig? Config => _set.Members is [var first, ..] ? first.Entry.Lag : null;
-
-    /// <summary>
-    /// Starts or stops measuring, depending on the entry's configuration and on its clients. Called a few times a
-    /// second, by one thread.
-    /// </summary>
-    internal static void Care(TargetSet set, TargetServices services)
+    /// <summary>The address and the login for a host, from one of its entries.</summary>
+    internal async Task<(CheckCall? Call, string? Problem)> CallAsync(HostLog host)
     {
-        var watch = set.LagWatch;
-        var isWanted = set.Members is [{ Entry.Lag: not null }, ..];
-        if (watch is null && !isWanted)
-            return;
-        var isUsed = services.IsInUse?.Invoke() == true;
-        if (watch is not null)
+        var (set, member) = host.Users[host.Failures % host.Users.Count];
+        var (access, problem) = await set.Services.LagAccess!(member.Entry);
+        var check = member.Entry.Check with { Method = new CheckMethod(CheckKind.Query), Timeout = LogSession.Limit };
+        return (access is null ? null : new(_reactor, member.EndPoint!, member.Entry.Target, check, access), problem);
+    }
+
+    /// <summary>Applies a host's answer to the marks and to the standbys' progress.</summary>
+    /// <param name="isNew">The host has just logged in, or has another role or timeline.</param>
+    internal void Learn(HostLog host, bool isNew)
+    {
+        if (isNew)
+            FindPrimary();
+        if (!ReferenceEquals(host, _primary))
         {
-            if (isUsed)
-                watch._usedAt = watch.Clock.GetTimestamp();
-            if (isWanted && watch.Clock.GetElapsedTime(watch._usedAt) < s_patience)
-                return;
-            set.LagWatch = null;
-            watch.Stop();
-        }
-        else if (isWanted && isUsed)
-        {
-            set.LagWatch = watch = new LagWatch(set, services);
-            watch._loop.Start();
-        }
-    }
-
-    internal void Stop()
-    {
-        _loop.Stop();
-        foreach (var member in _set.Members)
-            member.Freshness.Silence = null;
-        _services.Reactors[0].Post(() => CloseSessions(_ => true));
-    }
-
-    /// <summary>
-    /// Queries the hosts now, unless this was just done, because a client waits for a standby to catch up. Any thread.
-    /// </summary>
-    internal void Hurry() =>
-        _services
-            .Reactors[0]
-            .Post(() =>
-            {
-                if (Clock.GetElapsedTime(_roundAt) >= s_soonest)
-                    _ = _services.Log.WatchAsync(RoundAsync(), $"{_set.Name} lag");
-            });
-
-    /// <summary>
-    /// Queries the hosts more often until a standby has the changes that a client has just made or seen, however many
-    /// clients ask for it. Any thread.
-    /// </summary>
-    internal void AskSoon()
-    {
-        Volatile.Write(ref _neededUpTo, Clock.GetTimestamp());
-        if (Interlocked.Exchange(ref _isHurried, 1) == 0)
-            _services.Reactors[0].Post(Later);
-    }
-
-    private void Later() => _services.Reactors[0].Schedule((Config?.Inter ?? s_limit) / SoonRounds, AskUnlessNeedless);
-
-    private void AskUnlessNeedless()
-    {
-        var needed = Volatile.Read(ref _neededUpTo);
-        // If all standbys lag more, the usual rounds will do.
-        if (
-            !ReferenceEquals(_set.LagWatch, this)
-            || Clock.GetElapsedTime(needed) > Config?.Inter
-            || _set.Members.Any(member => member.Freshness.Covered > needed && member.Freshness.Flushed > needed)
-        )
-        {
-            Volatile.Write(ref _isHurried, 0);
+            host.Compare(_marks);
             return;
         }
 
-        _ = _services.Log.WatchAsync(RoundAsync(), $"{_set.Name} lag");
-        Later();
+        var position = host.Position!.Value;
+        _marks.Add(position, host.AskedAt, _reactor.Now + _reactor.ToTicks(position.FlushDelay));
+        CompareAll();
+        Volatile.Write(ref _markedAt, host.AskedAt);
     }
 
-    /// <summary>Sends the queries. A host that does not respond delays none of the others.</summary>
-    private Task RoundAsync()
+    /// <summary>Tells entries and readers of a host's answer, and asks the next questions.</summary>
+    /// <param name="isBack">The host had failed to answer.</param>
+    internal void Announce(HostLog host, bool isNew, bool isBack)
     {
-        // A client may have asked for a round just before the end, after which nothing would close the connections.
-        if (!ReferenceEquals(_set.LagWatch, this))
-            return Task.CompletedTask;
-        _roundAt = Clock.GetTimestamp();
-        CloseSessions(member => !_set.Members.Contains(member));
+        if (isNew)
+            JudgeAll();
+        foreach (var (set, member) in isBack ? [.. host.Users] : Array.Empty<(TargetSet, Member)>())
+        {
+            set.Reached(member);
+            set.Services.Changed?.Invoke(member);
+        }
+
+        Step();
+        Notify();
+    }
+
+    /// <summary>Handles the end of a host's session.</summary>
+    /// <param name="isNew">The host has begun to fail.</param>
+    internal void Lost(HostLog host, bool isNew)
+    {
+        if (isNew && host.Users is [var (set, member), ..])
+        {
+            var remedy = host.IsRefusing ? "; dcp uses no standby whose lag is unknown (dcp help reads)" : "";
+            _log.Warn($"server {set.Name}/{member.Name} does not report its WAL position: {host.Silence}{remedy}");
+        }
+
+        FindPrimary();
+        if (host.IsRefusing && _primary is null)
+            _marks.Clear();
+        CompareAll();
         JudgeAll();
-        var primary = FindPrimary();
-        if (primary is null || !TryAsk(primary, AskStandbys))
-            AskStandbys();
-        return Task.CompletedTask;
+        Notify();
     }
 
-    private void AskStandbys()
+    /// <summary>Asks all hosts, judges the standbys, and plans the next round unless no client reads.</summary>
+    private void Round()
     {
-        var primary = FindPrimary();
-        foreach (var member in _set.Members)
+        _round?.Cancel();
+        Interlocked.Exchange(ref _hasOtherSets, 0);
+        Link();
+        var isAwake = Sets.Length > 0 && (StaysAwake() || _isSleepless);
+        if (isAwake)
         {
-            if (!ReferenceEquals(member, primary))
-                TryAsk(member, null);
-        }
-    }
-
-    /// <summary>Finds the primary whose marks are used: if two hosts claim to be it, the newer one.</summary>
-    private Member? FindPrimary() =>
-        _set
-            .Members.Where(member => member is { Role.InRecovery: false, Successor: null })
-            .MaxBy(member => member.Facts?.Timeline);
-
-    /// <summary>Queries a host. False if it has not answered yet, or cannot be queried.</summary>
-    private bool TryAsk(Member member, Action? answered)
-    {
-        if (member.EndPoint is not { } endPoint || member.Wanted == AdminState.Maint)
-            return false;
-        if (!_sessions.TryGetValue(member, out var session))
-            _sessions[member] = session = new LogSession(Clock, () => CallOf(member, endPoint));
-        if (session.IsAsking)
-            return false;
-        _ = _services.Log.WatchAsync(AskAsync(member, session, answered), $"{_set.Name}/{member.Name} lag");
-        return true;
-    }
-
-    private CheckCall CallOf(Member member, System.Net.EndPoint endPoint) =>
-        new(
-            _services.Reactors[0],
-            endPoint,
-            member.Entry.Target,
-            member.Entry.Check with
+            _round = _reactor.Schedule(_hosts.Count > 0 ? _inter : TimeSpan.FromSeconds(1), Round);
+            foreach (var host in _hosts.Values.ToArray())
             {
-                Method = new CheckMethod(CheckKind.Query),
-                Timeout = s_limit,
-            },
-            _services.Access(member.Entry)
-        );
-
-    private async Task AskAsync(Member member, LogSession session, Action? answered)
-    {
-        var (position, problem) = await session.AskAsync(s_limit);
-        // Another watch may have replaced this one meanwhile.
-        if (!ReferenceEquals(_set.LagWatch, this))
-            return;
-        if (problem is not null)
-        {
-            if (member.Freshness.Silence is null)
-                _services.Log.Warn($"server {_set.Name}/{member.Name} does not say where it is in the log: {problem}");
-            member.Freshness.Silence = problem;
-        }
-
-        if (position is { } now)
-        {
-            member.Freshness.Silence = null;
-            Learn(member, now, session.AskedAt);
-        }
-
-        answered?.Invoke();
-    }
-
-    private void Learn(Member member, LogPosition position, long askedAt)
-    {
-        var isNews = IsChange(member, position) && _set.Learn(member, FactsOf(member, position));
-        if (!position.InRecovery && ReferenceEquals(member, FindPrimary()))
-        {
-            if (Marks.Add(MarkOf(position, askedAt), position.Timeline))
-            {
-                foreach (var other in _set.Members)
-                    other.Freshness.Forget();
+                host.Connect();
+                if (host.CanAsk)
+                    host.Ask(isWhole: true);
             }
         }
 
-        member.Freshness.Learn(position, Marks);
-        if (!Judge(member) && isNews)
-            _services.Changed?.Invoke(member);
+        JudgeAll(isAwake);
+        Notify();
     }
 
-    private Mark MarkOf(LogPosition primary, long askedAt)
+    /// <summary>Finds the hosts of the present entries, and disconnects from the others.</summary>
+    private void Link()
     {
-        var delay = (long)(primary.FlushDelay.TotalSeconds * Clock.TimestampFrequency);
-        return new Mark(askedAt, primary.Position, primary.Flushed, askedAt - delay);
+        (_inter, _patience, _isSleepless) = (TimeSpan.MaxValue, 0, false);
+        foreach (var host in _hosts.Values)
+            host.Users.Clear();
+        foreach (var set in Sets)
+        {
+            foreach (var member in set.Members)
+                member.Freshness.Log = Link(set, member);
+        }
+
+        foreach (var (endPoint, host) in _hosts)
+        {
+            if (host.Users.Count == 0 && _hosts.Remove(endPoint))
+                host.Close();
+        }
+
+        FindPrimary();
     }
 
-    /// <summary>The host's role or timeline has changed. Other results of its health checks stay as they are.</summary>
-    private static bool IsChange(Member member, LogPosition position) =>
-        member.Facts is not { } known
-        || known.Role.InRecovery != position.InRecovery
-        || (!position.InRecovery && known.Timeline != position.Timeline);
-
-    private static HostFacts FactsOf(Member member, LogPosition position) =>
-        new(
-            new TargetRole(position.InRecovery, member.Role?.ReadOnly ?? false),
-            position.InRecovery ? 0 : position.Timeline,
-            position.InRecovery ? null : member.Facts?.System
-        );
-
-    private void JudgeAll()
+    private HostLog? Link(TargetSet set, Member member)
     {
-        foreach (var member in _set.Members)
-            Judge(member);
+        if (member is not { EndPoint: { } endPoint, Entry.Lag: { } lag, Wanted: not AdminState.Maint })
+            return null;
+        _inter = lag.Inter < _inter ? lag.Inter : _inter;
+        _patience = Math.Max(_patience, _reactor.ToTicks(lag.Wait ?? TimeSpan.Zero));
+        _isSleepless |= lag.Wait is null;
+        if (!_hosts.TryGetValue(endPoint, out var host))
+            _hosts[endPoint] = host = new HostLog(this, _reactor);
+        host.Users.Add((set, member));
+        return host;
     }
 
     /// <summary>
-    /// Updates a standby's state. True if it now exceeds the limit, or no longer does; its users have then been
-    /// informed.
+    /// Sends the questions that readers wait for. A host that does not respond delays none of the others.
     /// </summary>
-    private bool Judge(Member member)
+    private void Step()
     {
-        if (!member.Freshness.Judge(Marks, Config?.Most, Clock))
-            return false;
-        if (member.Freshness.IsLate)
+        var (now, next) = (_reactor.Clock.GetTimestamp(), long.MaxValue);
+        foreach (var host in _hosts.Values)
         {
-            var why = member.Freshness.WhyLate(Clock);
-            _services.Log.Warn($"server {_set.Name}/{member.Name} is too far behind the primary: {why}");
+            var due =
+                !host.CanAsk ? long.MaxValue
+                : host.IsWanted ? now
+                : DueOf(host, now);
+            if (due <= now)
+                host.Ask(isWhole: false);
+            else
+                next = Math.Min(next, due);
         }
-        else
-            _services.Log.Note($"server {_set.Name}/{member.Name} has caught up with the primary");
-        _services.Changed?.Invoke(member);
-        return true;
+
+        if (next != long.MaxValue && _poll is not { IsPending: true })
+            _poll = _reactor.Schedule(_reactor.Elapsed(now, next) + TimeSpan.FromMicroseconds(100), _step);
     }
 
-    private void CloseSessions(Predicate<Member> which)
+    /// <summary>
+    /// The time of the next question to a standby that lacks a mark. Without waiting readers, it is still asked for a
+    /// moment, which shows whether the next ones should wait.
+    /// </summary>
+    private long DueOf(HostLog standby, long now) =>
+        standby.Progress.MissingSince is not { } since || (now - since >= _patience && !HasWaiters) ? long.MaxValue
+        : standby.AskedAt <= since ? now
+        : standby.AskedAt + ((standby.AskedAt - since) / Backoff);
+
+    /// <summary>
+    /// Finds the primary whose marks are used. If two hosts claim to be it, that is the one with the higher timeline.
+    /// If that does not decide, there is none.
+    /// </summary>
+    private void FindPrimary()
     {
-        foreach (var member in _sessions.Keys.Where(member => which(member)).ToArray())
+        var claims = _hosts.Values.Where(host => host.Position is { InRecovery: false }).ToArray();
+        var primary = Array.Find(claims, one => Array.TrueForAll(claims, other => Prevails(one, other)));
+        if (!ReferenceEquals(primary, _primary))
+            _marks.Interrupt();
+        _primary = primary;
+        _isRefused =
+            _hosts.Values.Any(host => host.IsRefusing)
+            && (primary is null || _hosts.Values.All(host => host.IsRefusing || host == primary));
+
+        static bool Prevails(HostLog one, HostLog other) =>
+            one == other
+            || (one.Position?.System == other.Position?.System && one.Position?.Timeline > other.Position?.Timeline);
+    }
+
+    private void CompareAll()
+    {
+        foreach (var host in _hosts.Values)
+            host.Compare(_marks);
+    }
+
+    private void JudgeAll(bool isAwake = true)
+    {
+        foreach (var host in _hosts.Values)
         {
-            _sessions[member].Dispose();
-            _sessions.Remove(member);
+            foreach (var (set, member) in host.Users)
+                LagJudge.Apply(set, member, isAwake ? host : null, _marks.Primary, _reactor);
         }
     }
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text;
+using Dcp.Wire;
 
 namespace Dcp.Server.Targets;
 
@@ -8,12 +10,6 @@ namespace Dcp.Server.Targets;
 /// <param name="Timeline">Number that increases with each promotion. 0 if unknown.</param>
 internal readonly record struct LogPosition(bool InRecovery, ulong Position, uint Timeline)
 {
-    /// <summary>For a primary: the end of the log on its disk. Standbys do not receive more than that.</summary>
-    internal ulong Flushed { get; init; } = Position;
-
-    /// <summary>For a primary: maximum time until a commit is on the disk that was confirmed before.</summary>
-    internal TimeSpan FlushDelay { get; init; }
-
     /// <summary>
     /// One query for primaries and standbys, because a host may have been promoted since the last one. A confirmed
     /// commit is before the insert position; with <c>synchronous_commit = off</c> it may be after all others. Only
@@ -21,63 +17,99 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// checkpoint, and until then the standby counts as one on the old timeline.
     /// </summary>
     internal const string Question = """
-        SELECT r::text,
-          CASE WHEN r THEN pg_catalog.pg_last_wal_replay_lsn() ELSE pg_catalog.pg_current_wal_insert_lsn() END::text,
+        SELECT r,
+          CASE WHEN r THEN pg_catalog.pg_last_wal_replay_lsn() ELSE pg_catalog.pg_current_wal_insert_lsn() END,
+          CASE WHEN NOT r THEN pg_catalog.pg_current_wal_flush_lsn() END,
+          pg_catalog.txid_current_snapshot(),
           CASE WHEN r THEN pg_catalog.to_hex(coalesce(
               (SELECT received_tli FROM pg_catalog.pg_stat_wal_receiver),
               (SELECT timeline_id FROM pg_catalog.pg_control_checkpoint())))
             ELSE pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_insert_lsn()), 1, 8) END,
-          CASE WHEN NOT r THEN pg_catalog.pg_current_wal_flush_lsn() END::text,
+          (SELECT system_identifier FROM pg_catalog.pg_control_system()),
           pg_catalog.current_setting('wal_writer_delay')
         FROM pg_catalog.pg_is_in_recovery() r
         """;
 
+    /// <summary>The first four columns for a primary. Reads wait for them, so they have to be cheap.</summary>
+    internal const string OfPrimary =
+        "SELECT false,pg_catalog.pg_current_wal_insert_lsn(),pg_catalog.pg_current_wal_flush_lsn(),"
+        + "pg_catalog.txid_current_snapshot()";
+
+    /// <summary>The same for a standby.</summary>
+    internal const string OfStandby =
+        "SELECT pg_catalog.pg_is_in_recovery(),pg_catalog.pg_last_wal_replay_lsn(),NULL,"
+        + "pg_catalog.txid_current_snapshot()";
+
     /// <summary>Maximum of wal_writer_delay.</summary>
     private static readonly TimeSpan s_longestDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>For a primary: the end of the log on its disk. Standbys do not receive more than that.</summary>
+    internal ulong Flushed { get; init; } = Position;
+
+    /// <summary>The transactions that had ended just before the position was read.</summary>
+    internal Snapshot Snapshot { get; init; }
+
+    /// <summary>The identifier that a primary shares with its standbys.</summary>
+    internal long System { get; init; }
+
+    /// <summary>For a primary: maximum time until a commit is on the disk that was confirmed before.</summary>
+    internal TimeSpan FlushDelay { get; init; }
 
     /// <summary>The position in PostgreSQL's format: <c>16/B374D848</c>.</summary>
     internal string Text => $"{Position >> 32:X}/{(uint)Position:X}";
 
-    /// <summary>Parses the answer. Null if the rows do not belong to <see cref="Question"/>.</summary>
-    internal static LogPosition? Parse(IReadOnlyList<string?[]> rows)
+    /// <summary>Parses the row of an answer, without allocating. Null if it belongs to none of the questions.</summary>
+    /// <param name="known">The last answer. It has the columns that a short question leaves out.</param>
+    internal static LogPosition? Parse(ReadOnlySpan<byte> body, in LogPosition known)
     {
-        if (rows is not [[{ } recovery, var position, var timeline, var flushed, { } delay]])
+        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 7))
             return null;
-        _ = uint.TryParse(timeline, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number);
-        // The position is NULL if a standby has not replayed anything yet.
-        LogPosition parsed = new(recovery is "true" or "t", position is null ? 0 : ParsePosition(position), number);
-        return flushed is null
-            ? parsed
-            : parsed with
-            {
-                Flushed = ParsePosition(flushed),
-                // "At most three times wal_writer_delay", according to PostgreSQL's documentation.
-                FlushDelay = 3 * ParseDelay(delay),
-            };
-    }
+        var (read, column) = (known, 0);
+        foreach (var value in row.Values)
+        {
+            if (read.With(column++, value.Bytes) is not { } next)
+                return null;
+            read = next;
+        }
 
-    /// <summary>Parses wal_writer_delay in PostgreSQL's format: 200ms, 1s.</summary>
-    private static TimeSpan ParseDelay(string text)
-    {
-        var unit = text.EndsWith("ms", StringComparison.Ordinal) ? 1 : 1000;
-        return int.TryParse(text.TrimEnd('s', 'm'), CultureInfo.InvariantCulture, out var number)
-            ? TimeSpan.FromMilliseconds(number * unit)
-            : s_longestDelay;
+        return read;
     }
-
-    private static ulong ParsePosition(string text) => TryParse(text, out var position) ? position : 0;
 
     /// <summary>Parses a position in PostgreSQL's format.</summary>
-    internal static bool TryParse(ReadOnlySpan<char> text, out ulong position)
+    internal static bool TryParse(string text, out ulong position) =>
+        TryParse(Encoding.UTF8.GetBytes(text), out position);
+
+    private static bool TryParse(ReadOnlySpan<byte> text, out ulong position)
     {
         position = 0;
-        var slash = text.IndexOf('/');
-        if (slash < 0 || !TryPart(text[..slash], out var high) || !TryPart(text[(slash + 1)..], out var low))
+        var slash = text.IndexOf((byte)'/');
+        if (slash < 0 || HexOf(text[..slash]) is not { } high || HexOf(text[(slash + 1)..]) is not { } low)
             return false;
         position = ((ulong)high << 32) | low;
         return true;
     }
 
-    private static bool TryPart(ReadOnlySpan<char> text, out uint part) =>
-        uint.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out part);
+    private static uint? HexOf(ReadOnlySpan<byte> text) =>
+        uint.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var part) ? part : null;
+
+    /// <summary>Parses wal_writer_delay in PostgreSQL's format: 200ms, 1s.</summary>
+    private static TimeSpan DelayOf(ReadOnlySpan<byte> text) =>
+        int.TryParse(text.TrimEnd("sm"u8), CultureInfo.InvariantCulture, out var number)
+            ? TimeSpan.FromMilliseconds(number * (text.EndsWith("ms"u8) ? 1 : 1000))
+            : s_longestDelay;
+
+    private LogPosition? With(int column, ReadOnlySpan<byte> cell) =>
+        column switch
+        {
+            0 => this with { InRecovery = cell is [(byte)'t', ..] },
+            // The position is NULL if a standby has not replayed anything yet.
+            1 when TryParse(cell, out var position) || InRecovery => this with { Position = position },
+            2 => this with { Flushed = TryParse(cell, out var flushed) ? flushed : Position },
+            3 when Snapshot.Parse(cell) is { } snapshot => this with { Snapshot = snapshot },
+            4 => this with { Timeline = HexOf(cell) ?? 0 },
+            5 when long.TryParse(cell, CultureInfo.InvariantCulture, out var system) => this with { System = system },
+            // "At most three times wal_writer_delay", according to PostgreSQL's documentation.
+            6 => this with { FlushDelay = 3 * DelayOf(cell) },
+            _ => null,
+        };
 }

@@ -1,69 +1,129 @@
+using Dcp.Net;
+using Dcp.Wire;
+
 namespace Dcp.Server.Targets;
 
-/// <summary>Repeatedly queries the log position of one host, over a permanent login. On the watch's reactor.</summary>
-/// <param name="call">Returns the host's present address and login.</param>
-internal sealed class LogSession(TimeProvider clock, Func<CheckCall> call) : IDisposable
+/// <summary>
+/// A permanent login to one host, in which dcp asks for its position. Reads wait for these answers, so a question
+/// allocates nothing. On the watch's reactor.
+/// </summary>
+internal sealed class LogSession(Reactor reactor, LogSession.IOwner owner)
 {
-    /// <summary>Pause after a failure.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// Time limit for the login, and for one answer. A slower host is asked again over a new connection.
+    /// </summary>
+    internal static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
 
     private CheckSession? _session;
-    private long? _failedAt;
+    private LogPosition? _last;
+    private LogPosition? _answer;
+    private ErrorFields? _error;
     private bool _isOver;
 
-    /// <summary>The host has not answered the last query yet.</summary>
-    internal bool IsAsking { get; private set; }
-
-    /// <summary>Time of the last query (timestamp).</summary>
-    internal long AskedAt { get; private set; }
-
-    /// <summary>The answer, or the reason why there is none; neither during the pause after a failure.</summary>
-    internal async Task<(LogPosition? Position, string? Problem)> AskAsync(TimeSpan limit)
+    internal interface IOwner
     {
-        if (_failedAt is { } at && clock.GetElapsedTime(at) < s_pause)
-            return default;
-        IsAsking = true;
-        try
-        {
-            var (position, problem) = await AskOnceAsync(limit);
-            _failedAt = problem is null ? null : clock.GetTimestamp();
-            if (problem is not null || _isOver)
-                Close();
-            return (position, problem);
-        }
-        finally
-        {
-            IsAsking = false;
-        }
+        /// <summary>The host's present address and login; null if there is none, with the reason.</summary>
+        Task<(CheckCall? Call, string? Problem)> CallAsync();
+
+        /// <summary>A question can be sent.</summary>
+        void LoggedIn();
+
+        void Answered(in LogPosition position);
+
+        /// <summary>The session is over.</summary>
+        /// <param name="problem">Null if a session that had worked was closed, which says nothing about the
+        /// host.</param>
+        /// <param name="isRefusal">The host runs, and does not answer such questions.</param>
+        void Ended(string? problem, bool isRefusal);
     }
 
-    public void Dispose()
+    /// <summary>The session has logged in, and owes no answer.</summary>
+    internal bool CanAsk => _session is not null && !_isOver && AskingSince is null;
+
+    /// <summary>The time of the question that is not answered yet (timestamp); null if there is none.</summary>
+    internal long? AskingSince { get; private set; }
+
+    /// <summary>Logs in, and reads answers until the session ends.</summary>
+    internal async Task RunAsync()
+    {
+        var (call, problem) = await owner.CallAsync();
+        if (call is not null && !_isOver)
+        {
+            var (session, failure) = await CheckSession.OpenAsync(call);
+            using (_session = session)
+                problem = session is null ? failure!.Info : await ReadAsync(session.Line);
+        }
+
+        if (!_isOver)
+            owner.Ended(problem, _error?.SqlState is ['0', 'A', ..] or ['4', '2', ..] or ['5', '5', ..]);
+    }
+
+    /// <param name="isWhole">Also ask for the host's role, timeline and cluster.</param>
+    internal void Ask(bool isWhole)
+    {
+        _session!.Send(
+            isWhole || _last is not { } last ? LogPosition.Question
+            : last.InRecovery ? LogPosition.OfStandby
+            : LogPosition.OfPrimary
+        );
+        AskingSince = reactor.Now;
+    }
+
+    /// <summary>Checks the time limit of the present question.</summary>
+    internal void Look() => _session?.Line.Signal.Set();
+
+    /// <summary>Ends the session without telling its owner.</summary>
+    internal void Close()
     {
         _isOver = true;
-        if (!IsAsking)
-            Close();
+        Look();
     }
 
-    private async Task<(LogPosition? Position, string? Problem)> AskOnceAsync(TimeSpan limit)
+    /// <summary>Returns the reason for the end, as for <see cref="IOwner.Ended"/>.</summary>
+    private async Task<string?> ReadAsync(CheckLine line)
     {
-        if (_session is null)
+        if (!_isOver)
+            owner.LoggedIn();
+        while (!_isOver)
         {
-            (_session, var failure) = await CheckSession.OpenAsync(call());
-            if (_session is null)
-                return (null, failure!.Info);
+            if (Read(line.Connection) is { } problem)
+                return problem;
+            if (!line.Connection.IsAlive)
+                return _last is null ? _error?.Message ?? "connection closed without an answer" : null;
+            if (AskingSince is { } since && reactor.Elapsed(since, reactor.Now) >= Limit)
+                return "no answer in time";
+            await line.Signal.WaitAsync();
         }
 
-        _session.GiveTime(limit);
-        AskedAt = clock.GetTimestamp();
-        var (rows, wrong) = await _session.AskAsync(LogPosition.Question);
-        if (wrong is not null)
-            return (null, wrong.Info);
-        return LogPosition.Parse(rows) is { } position ? (position, null) : (null, "the answer is not understood");
+        return null;
     }
 
-    private void Close()
+    /// <summary>Handles the messages that have arrived. Returns the reason to give up; null if there is none.</summary>
+    private string? Read(Connection connection)
     {
-        _session?.Dispose();
-        _session = null;
+        MessageScanner scanner = new(CheckSession.LongestMessage);
+        while (!_isOver && scanner.TryWhole(connection.Input, out var length))
+        {
+            var code = (BackendCode)scanner.Type;
+            var body = connection.Input[MessageScanner.HeaderSize..length];
+            if (code == BackendCode.DataRow)
+                _answer = LogPosition.Parse(body, _last ?? default);
+            else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out var error))
+                _error = error;
+            connection.Consume(length);
+            if (code != BackendCode.ReadyForQuery)
+                continue;
+            if (_answer is not { } answer || _error is not null || AskingSince is null)
+                return _error?.Message ?? "the answer is not understood";
+            // A promoted standby has a new timeline, which only the whole question shows.
+            var isPromoted = _last is { InRecovery: true } && !answer.InRecovery;
+            (_last, _answer, AskingSince) = (isPromoted ? null : answer, null, null);
+            if (isPromoted)
+                Ask(isWhole: true);
+            else
+                owner.Answered(answer);
+        }
+
+        return connection.Input.Length > CheckSession.LongestMessage ? "the answer is too long" : null;
     }
 }

@@ -1,18 +1,38 @@
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// The end of the primary's log, with the time at which dcp asked for it. A standby that has replayed the log up to
-/// this position has every commit that was confirmed before that time.
+/// A state of the primary, during which no transaction has committed. A standby that has reached it has every commit
+/// that was confirmed before <paramref name="Until"/>.
 /// </summary>
-/// <param name="AskedAt">Timestamp of the clock.</param>
-/// <param name="Flushed">The end of the log on the disk. The rest may stay in memory until the next commit, because
-/// reads write to the log too.</param>
-/// <param name="FlushedSince">Commits that were confirmed before this time are on the disk.</param>
-internal readonly record struct Mark(long AskedAt, ulong Position, ulong Flushed, long FlushedSince);
+/// <param name="Since">The time of the first question with this answer (timestamp).</param>
+/// <param name="Until">The time of the last one.</param>
+/// <param name="Position">All commits are before this position.</param>
+/// <param name="Flushed">The part of that which is on the disk, and which standbys can therefore have.</param>
+internal readonly record struct Mark(long Since, long Until, ulong Position, ulong Flushed, Snapshot Snapshot)
+{
+    /// <summary>
+    /// The position alone is not enough: reads write to the log too, and the end of that may stay in the primary's
+    /// memory until the next commit.
+    /// </summary>
+    internal bool IsReachedBy(in LogPosition standby) =>
+        standby.Position >= Position || standby.Snapshot.Oldest >= Snapshot.Next;
+}
+
+/// <summary>A standby's place among the marks. All values are timestamps.</summary>
+/// <param name="Covered">It has every commit that was confirmed before; <see cref="Never"/> if there is no such
+/// time.</param>
+/// <param name="MissingSince">The time of the oldest mark that it has not reached; null if it has reached all.</param>
+/// <param name="LagSince">The same for the parts of marks that are on the primary's disk.</param>
+internal readonly record struct Progress(long Covered, long? MissingSince, long? LagSince)
+{
+    internal const long Never = long.MinValue;
+
+    internal static Progress Unknown => new(Never, null, null);
+}
 
 /// <summary>
 /// The latest marks of a cluster. They show the lag of its standbys without comparing clocks, and even if nothing is
-/// written. Any thread.
+/// written. No IO, no clock; one thread.
 /// </summary>
 internal sealed class Marks
 {
@@ -22,98 +42,92 @@ internal sealed class Marks
     /// </summary>
     internal const int Most = 256;
 
-    private readonly Lock _gate = new();
     private readonly List<Mark> _marks = new(Most);
 
-    /// <summary>The timeline of all marks. 0 if there are none.</summary>
-    internal uint Timeline { get; private set; }
+    /// <summary>The time from which the commits of the last mark are on the disk; null after a new login.</summary>
+    private long? _flushedAt;
 
-    /// <summary>
-    /// Adds an answer of the primary. True if its timeline has changed. Positions on two timelines cannot be compared,
-    /// so the earlier marks are dropped, and the results for standbys become invalid.
-    /// </summary>
-    internal bool Add(Mark mark, uint timeline)
+    /// <summary>The primary's last answer; null if there are no marks.</summary>
+    internal LogPosition? Primary { get; private set; }
+
+    /// <summary>Adds an answer of the primary.</summary>
+    /// <param name="flushedAt">The time from which the commits before this answer are certainly on the disk.</param>
+    internal void Add(in LogPosition primary, long askedAt, long flushedAt)
     {
-        lock (_gate)
+        // Positions on two timelines cannot be compared.
+        if (!IsComparable(primary))
+            Clear();
+        Primary = primary;
+        if (_flushedAt is not null && _marks[^1].Snapshot.Ended == primary.Snapshot.Ended)
         {
-            var isOther = timeline != Timeline;
-            if (isOther)
-                _marks.Clear();
-            Timeline = timeline;
-            // After a crash the log may end earlier than before, if commits did not wait for the disk.
-            while (_marks.Count > 0 && _marks[^1].Position > mark.Position)
-                _marks.RemoveAt(_marks.Count - 1);
-            if (_marks.Count == Most)
-                Thin();
-            _marks.Add(mark);
-            return isOther;
+            Extend(primary, askedAt);
+            return;
         }
+
+        // After a crash the log may end earlier than before, if commits did not wait for the disk.
+        while (_marks.Count > 0 && _marks[^1].Position > primary.Position)
+            _marks.RemoveAt(_marks.Count - 1);
+        Append(new Mark(askedAt, askedAt, primary.Position, primary.Flushed, primary.Snapshot));
+        _flushedAt = flushedAt;
     }
 
-    /// <summary>
-    /// The time up to which a standby has every commit; null if it is unknown, or if the standby is on another
-    /// timeline.
-    /// </summary>
-    internal long? CoveredBy(LogPosition standby)
-    {
-        lock (_gate)
-        {
-            if (standby.Timeline != Timeline)
-                return null;
-            long? flushed = null;
-            for (var i = _marks.Count - 1; i >= 0; i--)
-            {
-                var mark = _marks[i];
-                if (mark.Position <= standby.Position)
-                    return Math.Max(mark.AskedAt, flushed ?? long.MinValue);
-                if (mark.Flushed <= standby.Position)
-                    flushed ??= mark.FlushedSince;
-            }
+    /// <summary>Notes that the primary may have restarted, after which it may use transaction numbers again.</summary>
+    internal void Interrupt() => _flushedAt = null;
 
-            return flushed;
-        }
+    internal void Clear()
+    {
+        _marks.Clear();
+        (Primary, _flushedAt) = (null, null);
     }
 
-    /// <summary>
-    /// The same for commits on the primary's disk, which includes all that wait for it; null as above.
-    /// </summary>
-    internal long? FlushedBy(LogPosition standby)
+    internal Progress ProgressOf(in LogPosition standby)
     {
-        lock (_gate)
+        var progress = Progress.Unknown;
+        var isComparable = IsComparable(standby);
+        for (var i = _marks.Count - 1; i >= 0; i--)
         {
-            if (standby.Timeline != Timeline)
-                return null;
-            var last = _marks.FindLastIndex(mark => mark.Flushed <= standby.Position);
-            return last < 0 ? null : _marks[last].AskedAt;
+            var mark = _marks[i];
+            if (isComparable && mark.IsReachedBy(standby))
+                return progress with { Covered = mark.Until };
+            var lags = !isComparable || mark.Flushed > standby.Position;
+            progress = new Progress(Progress.Never, mark.Since, lags ? mark.Since : progress.LagSince);
         }
+
+        return progress;
     }
 
-    /// <summary>
-    /// The time of the oldest mark that a standby has not replayed, whose age is its lag; null if there is none.
-    /// </summary>
-    /// <param name="covered">The time up to which the standby has all commits that were on the disk.</param>
-    internal long? MissedBy(long covered)
-    {
-        lock (_gate)
-        {
-            foreach (var mark in _marks)
-            {
-                if (mark.AskedAt > covered)
-                    return mark.AskedAt;
-            }
+    private bool IsComparable(in LogPosition host) =>
+        Primary is { } primary && primary.System == host.System && primary.Timeline == host.Timeline;
 
-            return null;
-        }
+    /// <summary>Notes that nothing has committed since the last mark.</summary>
+    private void Extend(in LogPosition primary, long askedAt)
+    {
+        var last = _marks[^1];
+        // While an older transaction runs, no snapshot of a standby shows that it has the later ones.
+        if (last.Snapshot.Running > 0 && askedAt >= _flushedAt)
+            last = last with { Position = Math.Min(last.Position, primary.Flushed) };
+        var flushed = Math.Min(primary.Flushed, last.Position);
+        if (flushed > last.Flushed)
+            Append(last with { Since = askedAt, Until = askedAt, Flushed = flushed });
+        else
+            _marks[^1] = last with { Until = askedAt };
+    }
+
+    private void Append(in Mark mark)
+    {
+        if (_marks.Count == Most)
+            Thin();
+        _marks.Add(mark);
     }
 
     /// <summary>Drops the mark whose neighbors are closest in time, relative to its age.</summary>
     private void Thin()
     {
-        var newest = _marks[^1].AskedAt;
+        var newest = _marks[^1].Since;
         var (least, at) = (double.MaxValue, 1);
         for (var i = 1; i < _marks.Count - 1; i++)
         {
-            var gap = (_marks[i + 1].AskedAt - _marks[i - 1].AskedAt) / (double)Math.Max(1, newest - _marks[i].AskedAt);
+            var gap = (_marks[i + 1].Since - _marks[i - 1].Since) / (double)Math.Max(1, newest - _marks[i].Since);
             if (gap < least)
                 (least, at) = (gap, i);
         }

@@ -50,7 +50,7 @@ internal static class TargetMetrics
             t.Member.Machine?.Report.Last?.Took.TotalSeconds
         ),
         new("dcp.target.lag", "s", Gauge, "How far the standby is behind the primary, where that is measured.", t =>
-            t.Member.Freshness.Lag(t.Clock)?.TotalSeconds
+            t.Member.Freshness.Verdict.Lag?.TotalSeconds
         ),
     ];
 

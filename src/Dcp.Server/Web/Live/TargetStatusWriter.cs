@@ -44,9 +44,9 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("lastError", member.LastError);
         json.WriteString("role", member.Role?.Word);
         json.WriteNumber("timeline", member.Facts?.Timeline ?? 0);
-        if (member.Freshness.Lag(clock) is { } lag)
+        if (member.Freshness.Verdict.Lag is { } lag)
             json.WriteNumber("lagSeconds", Math.Round(lag.TotalSeconds, 3));
-        json.WriteString("late", member.Freshness.WhyLate(clock));
+        json.WriteString("late", member.Freshness.Verdict.Why);
         json.WriteString("check", member.Entry.Check.IsOn ? member.Entry.Check.Method.ToString() : null);
         json.WriteNumber("downs", report?.Downs ?? 0);
         json.WriteNumber("failures", report?.Failures ?? 0);

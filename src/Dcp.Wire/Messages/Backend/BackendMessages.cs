@@ -72,6 +72,12 @@ public static partial class BackendMessages
     public static void WriteParseComplete(IBufferWriter<byte> output) =>
         new MessageWriter(output, BackendCode.ParseComplete, 0).End();
 
+    public static void WriteBindComplete(IBufferWriter<byte> output) =>
+        new MessageWriter(output, BackendCode.BindComplete, 0).End();
+
+    public static void WriteNoData(IBufferWriter<byte> output) =>
+        new MessageWriter(output, BackendCode.NoData, 0).End();
+
     /// <param name="version">The newest supported version. PostgreSQL 18 writes the whole code, older ones only the
     /// minor number.</param>
     /// <param name="options">The requested <c>_pq_.</c> options that are unknown.</param>

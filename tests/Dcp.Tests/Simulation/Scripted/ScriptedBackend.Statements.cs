@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -109,6 +110,8 @@ internal sealed partial class ScriptedBackend
                 return await CopyInAsync(statement.Arguments is [_, "fail", ..] ? statement.Number(2) : int.MaxValue);
             case "update" or "values":
                 return Conflicting(statement);
+            case "select" when statement.Text == LogPosition.Question:
+                return Fail(SqlState.FeatureNotSupported, "positions are not supported");
             case "fail":
                 return Fail(statement.Argument(0), "told to fail");
             case "die":

@@ -34,16 +34,9 @@ internal static class ScriptedCatalogue
             [
                 [$"{schema.Timeline:X8}0000000000000001", "7722766246973529580"],
             ],
-            "select" when question.Text == LogPosition.Question && schema.Log is { } log =>
-            [
-                [
-                    log.InRecovery ? "true" : "false",
-                    log.Text,
-                    $"{log.Timeline:x}",
-                    (log with { Position = log.Flushed }).Text,
-                    "200ms",
-                ],
-            ],
+            "select"
+                when question.Text is LogPosition.Question or LogPosition.OfPrimary or LogPosition.OfStandby
+                    && schema.Log is { } log => [Position(schema, log, isWhole: question.Text == LogPosition.Question)],
             "select"
                 when question.Text.EndsWith("\"dcp.position\"", StringComparison.Ordinal)
                     && schema.Log is { InRecovery: false } log =>
@@ -72,6 +65,20 @@ internal static class ScriptedCatalogue
             ],
             _ => null,
         };
+    }
+
+    /// <summary>Each byte of the log stands for one transaction.</summary>
+    private static string[] Position(ScriptedSchema schema, LogPosition log, bool isWhole)
+    {
+        schema.Positions++;
+        string[] row =
+        [
+            log.InRecovery ? "t" : "f",
+            log.Text,
+            (log with { Position = log.Flushed }).Text,
+            $"{log.Position}:{log.Position}:",
+        ];
+        return isWhole ? [.. row, $"{log.Timeline:x}", $"{log.System}", "200ms"] : row;
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ internal sealed class ScriptedSchema
     /// <summary>The host's position in the log of its cluster; null if it does not report one.</summary>
     internal LogPosition? Log { get; set; }
 
+    /// <summary>The number of answers with that position.</summary>
+    internal int Positions { get; set; }
+
     /// <summary>The addresses of a CockroachDB cluster's nodes.</summary>
     internal string[] Nodes { get; set; } = [];
 

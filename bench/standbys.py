@@ -1,0 +1,47 @@
+"""The common part of bench/reads and bench/pools: a scratch PostgreSQL with standbys, and dcp in front of them."""
+import os
+import subprocess
+import time
+
+from suites import Server, account, free_port, run
+
+
+class Postgres(Server):
+    def __init__(self, directory, name, primary=None):
+        versions = sorted((v for v in os.listdir("/usr/lib/postgresql") if v.isdigit()), key=int)
+        programs = f"/usr/lib/postgresql/{versions[-1]}/bin/"
+        data, port = os.path.join(directory, name), free_port()
+        if primary is None:
+            run([programs + "initdb", "-D", data, "-U", "postgres", "-A", "trust", "--no-sync"], cwd=directory, **account())
+        else:
+            run([programs + "pg_basebackup", "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres", "-D", data, "-R", "-c", "fast", "--no-sync"], cwd=directory, **account())
+        options = ["-k", directory, "-c", "listen_addresses=127.0.0.1", "-c", "max_connections=300", "-c", "shared_buffers=256MB", "-c", "wal_keep_size=1GB",
+                   "-c", "shared_preload_libraries=pg_stat_statements"]
+        super().__init__([programs + "postgres", "-D", data, "-p", str(port), *options], port, os.path.join(directory, f"{name}.log"))
+        while subprocess.run([programs + "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)], check=False).returncode:
+            time.sleep(0.1)
+
+    def sql(self, *texts):
+        return run(["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "postgres", *(word for text in texts for word in ("-c", text))]).strip()
+
+
+class Pooler(Server):
+    def __init__(self, program, directory, hosts, keys="", entries=("postgres",)):
+        """In front of a primary and its standbys."""
+        port = free_port()
+        name = f"dcp{port}"
+        file, mode = os.path.join(directory, f"{name}.ini"), "statement" if hosts[1:] else "off"
+        with open(file, "w", encoding="utf-8") as out:
+            entry = (f"host={','.join('127.0.0.1' for _ in hosts)} port={','.join(str(host.port) for host in hosts)} dbname=postgres user=postgres"
+                     f" target_session_attrs=read-write reads={mode} {keys}")
+            out.write("[databases]\n" + "".join(f"{database} = {entry}\n" for database in entries))
+            out.write(
+                f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 16\n"
+                "admin_users = postgres\n")
+        super().__init__([program, "serve", "-q", file], port, os.path.join(directory, f"{name}.log"))
+
+    def places(self):
+        """The number of requests by their place, from SHOW READS."""
+        rows = run(["psql", "-X", "-A", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "pgbouncer", "-c", "SHOW READS"]).splitlines()
+        names, *cells = [row.split("|") for row in rows if "|" in row]
+        return {name: sum(int(row[at]) for row in cells) for at, name in enumerate(names) if at > 1}
