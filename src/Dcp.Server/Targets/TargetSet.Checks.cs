@@ -49,6 +49,12 @@ internal sealed partial class TargetSet
     /// <summary>The checks were stopped for good.</summary>
     internal bool IsStopped { get; private set; }
 
+    internal LagMeasuring Lag { get; }
+
+    internal TargetServices Services => _services;
+
+    internal bool WantsPrimary => _attrs is SessionAttrs.Primary or SessionAttrs.ReadWrite;
+
     /// <summary>Starts the checks. Any thread; only once.</summary>
     internal void Start()
     {
@@ -71,7 +77,7 @@ internal sealed partial class TargetSet
             Array.ForEach(_members, TargetChecks.Stop);
         }
 
-        LeaveWatch();
+        Lag.Stop();
     }
 
     /// <summary>
@@ -98,7 +104,7 @@ internal sealed partial class TargetSet
     /// </summary>
     internal void Care()
     {
-        CareForLag();
+        Lag.Care();
         if (!_hasNames || !_isStarted || IsStopped)
             return;
         var isOld = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;

@@ -37,7 +37,8 @@ internal sealed partial class TargetSet
         Name = name;
         _services = services;
         _checks = new TargetChecks(this, services);
-        Rate = new RateCounter(Clock);
+        Lag = new LagMeasuring(this, services);
+ Rate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);
         _random = random ?? Random.Shared;
         Configure(choice, entries, allBackups: false);

@@ -89,7 +89,7 @@ public sealed class LagTests
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        var watch = world.Pooler.Host.Catalog.Databases.Single().Targets!.LagWatch!;
+        var watch = world.Pooler.Host.Catalog.Databases.Single().Targets!.Lag.Watch!;
         client.Leave();
         world.AdvanceSeconds(10);
         var before = Servers(world, standby);

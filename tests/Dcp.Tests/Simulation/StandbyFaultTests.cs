@@ -129,7 +129,7 @@ public sealed class StandbyFaultTests
             Assert.All(clients, client => Assert.Null(client.Ask("commit").Error));
         }
 
-        Assert.Equal(2, world.Log.Count("does not report its WAL position: positions are not supported"));
+        Assert.Equal(2, world.Log.Count("does not report its WAL position: syntax error"));
         Assert.InRange(standby.LoginCount, 1, 8);
         world.AssertClean();
     }

@@ -26,7 +26,7 @@ internal static class Welcome
 
         // With max_lag alone, nothing checks a standby for each request.
         if (session.Pool!.Database is { Config.Reads.Lag: { Wait: null } } database)
-            await session.Host.Pools.TargetsOf(database).AwaitLagAsync(session.Signal);
+            await session.Host.Pools.TargetsOf(database).Lag.AwaitVerdictsAsync(session.Signal);
 
         if (await LearnAsync(session) is not { } reported)
             return false;

@@ -7,10 +7,10 @@ namespace Dcp.Server.Session;
 /// <summary>The state of a standby for one read.</summary>
 internal enum Readiness : byte
 {
-    /// <summary>It lacks a commit, and is not expected to have it in time.</summary>
+    /// <summary>The standby lacks a commit, and is not expected to have it in time.</summary>
     Behind,
 
-    /// <summary>It may be ready after the next answers of the hosts.</summary>
+    /// <summary>The standby may be ready after the next answers of the hosts.</summary>
     Soon,
     Ready,
 }
@@ -51,17 +51,17 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
     internal bool IsFollowing { get; } = session.Pool!.Database.Config.Flavor == Flavor.CockroachDb;
 
     /// <summary>The hosts refuse to report their positions, so no standby will become usable.</summary>
-    internal bool IsHopeless => _targets.LagWatch is { IsRefused: true };
+    internal bool IsHopeless => _targets.Lag.Watch is { IsRefused: true };
 
     /// <summary>The present time, for comparisons with marks.</summary>
-    internal long Now => _targets.LagWatch?.Now ?? session.Reactor.Clock.GetTimestamp();
+    internal long Now => _targets.Lag.Watch?.Now ?? session.Reactor.Clock.GetTimestamp();
 
     private ReadsConfig Config => session.Pool!.Database.Config.Reads;
 
     private bool IsStrong => Config.Consistency != ReadsConsistency.Session;
 
     /// <summary>Lets the hosts be asked, because the client reads or may soon.</summary>
-    internal LagWatch? Watch() => _targets.WatchLag(session.Reactor.Now);
+    internal LagWatch? Watch() => _targets.Lag.Use(session.Reactor.Now);
 
     /// <summary>Notes the arrival of a request.</summary>
     /// <param name="reads">False if it takes no snapshot, as a BEGIN.</param>
@@ -88,7 +88,7 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
     /// <param name="isLong">More reads will follow on the same standby, and each has to wait for it.</param>
     internal (Member? Standby, ReadPlace Place)? Find(Member? present, bool isLong)
     {
-        var (watch, members) = (_targets.LagWatch, _targets.Members);
+        var (watch, members) = (_targets.Lag.Watch, _targets.Members);
         var news = watch?.News ?? 0;
         Member? ready = null,
             wanted = null;
@@ -128,7 +128,7 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
     /// <param name="mayLeave">The primary can run the request instead. Otherwise it waits up to max_lag.</param>
     internal Readiness Check(ServerConnection server, bool mayLeave)
     {
-        if (_targets.LagWatch is not { News: var news } watch || server.Member is not { } standby)
+        if (_targets.Lag.Watch is not { News: var news } watch || server.Member is not { } standby)
             return Readiness.Behind;
         var patience = Ticks(mayLeave ? Config.Wait : Config.MostLag);
         var readiness = standby.Freshness.Verdict.IsLate ? Readiness.Behind : ReadinessOf(standby, watch, patience);

@@ -59,6 +59,9 @@ internal static class StandbyGuard
         var locks = facts.Has(TextTraits.Advisory);
         if (!route.IsOnStandby || (!locks && (facts.All & StateEffects.Cursors) == 0))
             return null;
+        // The request is about to move.
+        if (route.NeedsGuard && route.MayMove)
+            return null;
         route.UsePrimary();
         return ErrorFields.Create(
             "ERROR",

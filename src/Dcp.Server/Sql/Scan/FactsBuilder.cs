@@ -292,6 +292,10 @@ internal struct FactsBuilder
                 : _statements == 1 ? _kind
                 : TextTraits.None
             );
+        // A standby refuses a write, whatever else it does.
+        if ((traits & (TextTraits.Data | TextTraits.Query)) == TextTraits.Data)
+            traits &= ~TextTraits.OfHost;
+
         if (_answered > 0 && _answered == _statements && ((_effects | _indirect) & StateEffects.Unknown) == 0)
             traits |= TextTraits.Answerable;
 

@@ -47,4 +47,7 @@ internal sealed record LagVerdict
 
     /// <summary>The host has just been measured, or has failed to be.</summary>
     internal bool IsDecided { get; init; }
+
+    /// <summary>The verdict while the host is not asked. A late one stays late.</summary>
+    internal LagVerdict Paused => this with { Lag = null, IsDecided = false };
 }

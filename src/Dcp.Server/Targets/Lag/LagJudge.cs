@@ -9,14 +9,14 @@ internal static class LagJudge
     internal static readonly TimeSpan Doubt = TimeSpan.FromSeconds(1);
 
     /// <summary>Updates a member's role and verdict, and tells the log and the pools of changes.</summary>
-    /// <param name="host">Null if the host is not asked for now. A late one then stays late.</param>
+    /// <param name="host">Null if the host is not asked for now. </param>
     /// <param name="primary">The answer for the last mark; null if there is none.</param>
     internal static void Apply(TargetSet set, Member member, HostLog? host, LogPosition? primary, Reactor reactor)
     {
         var (freshness, wasLate) = (member.Freshness, member.IsLate);
         if (host is null || member is not { Entry.Lag: { } config, Wanted: not AdminState.Maint })
         {
-            freshness.Verdict = freshness.Verdict with { Lag = null, IsDecided = false };
+            freshness.Verdict = freshness.Verdict.Paused;
             return;
         }
 

@@ -14,13 +14,13 @@ internal sealed class LagWatches
     {
         lock (_gate)
         {
-            if (set.LagWatch is { } joined)
+            if (set.Lag.Watch is { } joined)
                 return joined;
             var hosts = HostsOf(set);
             if (!_all.TryGetValue(hosts, out var watch))
                 _all[hosts] = watch = new LagWatch(hosts, set.Services);
             watch.Sets = [.. watch.Sets, set];
-            return set.LagWatch = watch;
+            return set.Lag.Watch = watch;
         }
     }
 
@@ -29,9 +29,9 @@ internal sealed class LagWatches
     {
         lock (_gate)
         {
-            if (set.LagWatch is not { } watch || (!isAlways && watch.Hosts == HostsOf(set)))
+            if (set.Lag.Watch is not { } watch || (!isAlways && watch.Hosts == HostsOf(set)))
                 return;
-            set.LagWatch = null;
+            set.Lag.Watch = null;
             watch.Sets = Array.FindAll(watch.Sets, other => !ReferenceEquals(other, set));
             if (watch.Sets.Length == 0)
                 _all.Remove(watch.Hosts);

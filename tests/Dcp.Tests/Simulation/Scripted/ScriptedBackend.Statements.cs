@@ -1,5 +1,4 @@
 using System.Globalization;
-using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -110,8 +109,6 @@ internal sealed partial class ScriptedBackend
                 return await CopyInAsync(statement.Arguments is [_, "fail", ..] ? statement.Number(2) : int.MaxValue);
             case "update" or "values":
                 return Conflicting(statement);
-            case "select" when statement.Text == LogPosition.Question:
-                return Fail(SqlState.FeatureNotSupported, "positions are not supported");
             case "fail":
                 return Fail(statement.Argument(0), "told to fail");
             case "die":
