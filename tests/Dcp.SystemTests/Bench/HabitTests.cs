@@ -44,6 +44,31 @@ public sealed class HabitTests(PostgresFixture postgres)
 
     public static TheoryData<string> Habits => [.. Habit.All.Select(habit => habit.Name)];
 
+    [Fact]
+    public async Task The_question_after_unreadable_code_needs_no_rights_of_the_user_who_came_first()
+    {
+        const string sql = "do $$ begin execute 'select ' || (random() * 9)::int; end $$";
+        var database = await postgres.CreateDatabaseAsync();
+        await using CountingRelay relay = new(postgres.Port);
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 1),
+            (PoolerConfig.AuditDelay, 3600),
+            ("server_tls_sslmode", "disable")
+        );
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        foreach (var user in (string[])[Users.Admin, Users.Trust])
+        {
+            await using var client = await pooler.ConnectAsync(database, user);
+            await client.ExecuteAsync(sql);
+            relay.Take();
+            for (var i = 0; i < Units; i++)
+                await client.ExecuteAsync(sql);
+            Assert.InRange(relay.Take().RoundTrips, Units, (2 * Units) + AtFirst);
+        }
+    }
+
     [Theory]
     [MemberData(nameof(Habits))]
     public async Task A_habit_costs_no_more_round_trips_and_statements_than_it_did(string name)

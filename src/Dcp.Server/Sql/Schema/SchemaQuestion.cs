@@ -114,8 +114,9 @@ internal static class SchemaQuestion
     internal static string BuiltIns { get; } =
         $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {Marks} ELSE '' END "
         + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
-        // Only superusers may read the paths and the libraries.
-        + "FROM pg_settings WHERE context IN ('user','superuser') AND name !~ '[.]|^transaction_[dir]|_libraries$|library_path$|control_path$'";
+        // A superuser's texts are paths and libraries, which others may not even read. Distributions add their own.
+        + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
+        + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))";
 
     /// <summary>
     /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of
