@@ -57,11 +57,8 @@ internal static class SessionCare
             return;
         }
 
-        // The lag of a standby decides whether its reads are given up, so it is measured while they run.
         if (session.Reads is { IsOnStandby: true } reads)
-            reads.Choice.Watch();
-        if (session.Reads is { IsGivenUp: true })
-            session.Signal.Set();
+            StandbyRead.Look(session, reads, server);
 
         if (SessionMove.IsDue(session, server))
         {

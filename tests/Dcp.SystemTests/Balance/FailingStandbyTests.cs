@@ -33,6 +33,7 @@ public sealed class FailingStandbyTests
             ("server_login_retry", 1)
         );
         await using var one = await DcpProcess.StartAsync(config);
+        config.Settings[PoolerConfig.Reactors] = "3";
         await using var other = await DcpProcess.StartAsync(config);
         var work = Task.WhenAll(
             LoopAsync(one, WriteAsync),

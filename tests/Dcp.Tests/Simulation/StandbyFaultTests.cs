@@ -88,6 +88,22 @@ public sealed class StandbyFaultTests
     }
 
     [Fact]
+    public async Task A_read_also_leaves_a_frozen_standby_that_has_not_taken_the_clients_settings()
+    {
+        await using var world = Start("statement", out var standby);
+        var client = Login(world);
+        Assert.Null(client.Ask(Read).Error);
+        Assert.Null(client.Ask("set application_name to 'other'").Error);
+        standby.Stall(true);
+        client.Query(Read);
+        world.AdvanceSeconds(1.5);
+        Assert.Null(client.Take().Error);
+        Assert.Equal((1, 1), Count(world, standby, "values"));
+        standby.Stall(false);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_standby_that_returns_gets_its_share_of_the_clients()
     {
         await using var world = Start("statement", out var first);

@@ -15,8 +15,8 @@ namespace Dcp.Server.Session;
 /// Ended        first on a server that was idle      the end, before any sign of life;  on another server   5 times
 ///                                                   or 57P05 first, then the end
 /// Drained      on CockroachDB, nothing behind it    57P01 alone, then the end          on another server   5 times
-/// Refused      on a standby, in a transaction       an error of standbys, the end, or  on the primary      once
-///              that has read nothing                none from one that is given up
+/// Refused      on a standby, in a transaction       an error of standbys, or the end   on the primary      once
+///              that has read nothing
 /// Stale        prepares or describes a statement    0A000                              with a new one      once
 ///              that the server has already
 /// Evicted      uses a statement on CockroachDB      26000                              prepared again      once
@@ -91,6 +91,11 @@ internal sealed class Rerun(ClientSession session)
     /// <inheritdoc cref="UnbegunRequest.AwaitsLife"/>
     internal bool AwaitsLife => _unbegun.AwaitsLife;
 
+    /// <summary>
+    /// The client has received nothing of the answer to the present request, of which there is a copy.
+    /// </summary>
+    internal bool IsHolding { get; private set; }
+
     /// <summary>A pause between two runs. Meanwhile the client keeps the server, which has nothing to do.</summary>
     internal bool IsPausing { get; private set; }
 
@@ -115,7 +120,7 @@ internal sealed class Rerun(ClientSession session)
             return false;
         }
 
-        _taken = 0;
+        (_taken, IsHolding) = (0, true);
         session.Recording = Has(RerunReasons.Transaction) ? this : null;
         _unbegun.Begin(server, Has(RerunReasons.Ended));
         return true;
@@ -170,12 +175,6 @@ internal sealed class Rerun(ClientSession session)
         var isQuery = _record.Present[0] == (byte)FrontendCode.Query;
         var mayMove = Has(RerunReasons.Refused) && session.Reads!.MayMove;
         var answer = HeldAnswer.Read(server, isQuery, hash, withResults: mayMove || Has(Conflicts));
-        if (answer.IsPartial && mayMove && session.Reads!.IsGivenUp)
-        {
-            (_reason, _error) = (RerunReasons.Refused, answer.Error);
-            return Verdict.Again;
-        }
-
         if (answer.IsPartial && (mayMove || IsUndecided(answer)))
             return Verdict.Wait;
         (_reason, _error, _status) = (ReasonIn(server, answer, mayMove), answer.Error, answer.Status);
@@ -215,7 +214,7 @@ internal sealed class Rerun(ClientSession session)
     internal void End()
     {
         _unbegun.End();
-        _isPutBack = false;
+        _isPutBack = IsHolding = false;
         if (session.Recording is null)
             _record.Clear();
     }
@@ -344,13 +343,6 @@ internal sealed class Rerun(ClientSession session)
     {
         var isWell = server.Connection!.IsAlive && HeldAnswer.Drop(server) && server.IsQuiet;
         StandbyRead.Leave(session, server, _record.Present, _error);
-        if (!isWell && server.Connection.IsAlive)
-        {
-            // A statement that waits for a lock would outlive its connection.
-            _ = session.Host.Log.WatchAsync(CancelRequest.SendAsync(server), server.LogName);
-            server.Replies.Received(BackendCode.ErrorResponse);
-        }
-
         Replay.ForgetPrepared(session, null, _record.Present);
         PutBack();
         if (isWell)
@@ -458,6 +450,6 @@ internal sealed class Rerun(ClientSession session)
     {
         session.Connection.PutBack(_record.Present[..Math.Min(_taken, _record.Present.Length)]);
         session.Gears.Unread();
-        _isPutBack = true;
+        (_isPutBack, IsHolding) = (true, false);
     }
 }

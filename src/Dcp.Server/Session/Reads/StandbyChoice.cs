@@ -165,8 +165,8 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
 
     /// <summary>Writes go to this host, and the marks are from another one. The next round changes that.</summary>
     private static bool IsOtherPrimary(Member member, LagWatch? watch) =>
-        watch is { Primary: { } primary }
-        && !ReferenceEquals(member.Freshness.Log, primary)
+        watch is { Primary: not null }
+        && member.Freshness.Log is not { IsPrimary: true }
         && member is { Role.InRecovery: false, IsUp: true, Failures: 0 };
 
     private Readiness OfFollower(Member member)

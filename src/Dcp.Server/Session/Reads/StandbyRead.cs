@@ -15,6 +15,26 @@ internal static class StandbyRead
         (answer.IsWhole ? answer.Error is not null : !server.Connection!.IsAlive) && WhyOf(answer.Error) is not null;
 
     /// <summary>
+    /// Closes the server of a standby that is given up, if the primary can run its request instead. That then happens
+    /// as after any loss of a standby. Called by the heartbeat.
+    /// </summary>
+    internal static void Look(ClientSession session, ReadRoute reads, ServerConnection server)
+    {
+        if (server.IsQuiet || !server.Connection!.IsAlive)
+            return;
+
+        // The lag decides this, so it has to be measured while the request runs.
+        reads.Choice.Watch();
+        var mayRunAgain = session.Lease.IsUnused || (session.Rerun is { IsHolding: true } && reads.MayMove);
+        if (!reads.IsGivenUp || !mayRunAgain)
+            return;
+
+        // A statement that waits for a lock would outlive its connection.
+        _ = session.Host.Log.WatchAsync(CancelRequest.SendAsync(server), server.LogName);
+        server.Cut("its standby is down or too far behind");
+    }
+
+    /// <summary>
     /// Notes the answer to a request in a transaction that cannot move. If standbys do not have what the client needs,
     /// its next transactions go to the primary.
     /// </summary>
@@ -34,7 +54,7 @@ internal static class StandbyRead
     )
     {
         var reads = session.Reads!;
-        var why = error is null && server.Connection!.IsAlive ? ReadPlace.Lag : WhyOf(error) ?? ReadPlace.Conflict;
+        var why = error is null && reads.IsGivenUp ? ReadPlace.Lag : WhyOf(error) ?? ReadPlace.Conflict;
         // The client's role is serializable by default, so standbys refuse all its statements.
         if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
             reads.UsePrimary();

@@ -253,8 +253,7 @@ internal static partial class Serve
         !server.Connection!.Input.IsEmpty
         || !server.Connection.IsAlive
         || server.Replies.HasMade
-        || session.Lease.AwaitsNotification
-        || session.Reads is { IsRelaying: true, IsGivenUp: true };
+        || session.Lease.AwaitsNotification;
 
     /// <summary>Decides what follows after the server's input was handled.</summary>
     private static Next After(ClientSession session, RelayStep step)

@@ -61,6 +61,9 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
     /// <summary>A reader needs an answer to a later question than the last one.</summary>
     internal bool IsWanted => Volatile.Read(ref _wanted) is var wanted and not Progress.Never && wanted >= AskedAt;
 
+    /// <summary>The marks are from this host, or from another of its addresses. Any thread.</summary>
+    internal bool IsPrimary { get; set; }
+
     /// <summary>The standby has every commit that was confirmed before this time. Any thread.</summary>
     internal long Covered => Volatile.Read(ref _covered);
 

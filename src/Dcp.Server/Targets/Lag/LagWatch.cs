@@ -197,22 +197,29 @@ internal sealed partial class LagWatch
 
     /// <summary>
     /// Finds the primary whose marks are used. If two hosts claim to be it, that is the one with the higher timeline.
-    /// If that does not decide, there is none.
+    /// If that does not decide, there is none, unless they are addresses of one name.
     /// </summary>
     private void FindPrimary()
     {
         var claims = _hosts.Values.Where(host => host.Position is { InRecovery: false }).ToArray();
-        var primary = Array.Find(claims, one => Array.TrueForAll(claims, other => Prevails(one, other)));
+        var best = Array.FindAll(claims, one => Array.TrueForAll(claims, other => Prevails(one, other)));
+        var primary = best.Contains(_primary) ? _primary : best.FirstOrDefault();
         if (!ReferenceEquals(primary, _primary))
             _marks.Interrupt();
         _primary = primary;
+        foreach (var host in _hosts.Values)
+            host.IsPrimary = best.Contains(host);
         _isRefused =
             _hosts.Values.Any(host => host.IsRefusing)
-            && (primary is null || _hosts.Values.All(host => host.IsRefusing || host == primary));
+            && (primary is null || _hosts.Values.All(host => host.IsRefusing || host.IsPrimary));
 
         static bool Prevails(HostLog one, HostLog other) =>
-            one == other
-            || (one.Position?.System == other.Position?.System && one.Position?.Timeline > other.Position?.Timeline);
+            one.Position?.System == other.Position?.System
+            && (
+                one.Position?.Timeline == other.Position?.Timeline
+                    ? one.Users[0].Member.Entry.Target == other.Users[0].Member.Entry.Target
+                    : one.Position?.Timeline > other.Position?.Timeline
+            );
     }
 
     private void CompareAll()
