@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Dcp.Net.Kernel;
 
-/// <summary>Reads and changes settings of a socket that another process has opened.</summary>
+/// <summary>Reads and changes settings of a socket by its descriptor.</summary>
 internal static unsafe class Descriptors
 {
     private const int GetFlags = 3;
@@ -21,6 +21,15 @@ internal static unsafe class Descriptors
         var wanted = blocking ? flags & ~NonBlocking : flags | NonBlocking;
         if (wanted != flags)
             _ = Libc.Control(descriptor, SetFlags, wanted);
+    }
+
+    /// <summary>
+    /// Makes closing send a reset, so that the peer does not mistake an aborted stream for one that has ended.
+    /// </summary>
+    internal static void ResetOnClose(int descriptor)
+    {
+        Libc.LingerOption linger = new() { On = 1 };
+        _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, Libc.SoLinger, &linger, (uint)sizeof(Libc.LingerOption));
     }
 
     internal static AddressFamily FamilyOf(int descriptor)

@@ -25,6 +25,7 @@ internal static unsafe partial class Libc
     internal const int MessageNoSignal = 0x4000;
     internal const int LimitOpenFiles = 7;
     internal const int EpollCloseOnExec = 0x80000;
+    internal const int AcceptFlags = 0x80000 | 0x800; // SOCK_CLOEXEC, SOCK_NONBLOCK
     internal const int EpollAdd = 1;
     internal const int EpollDelete = 2;
 
@@ -47,6 +48,14 @@ internal static unsafe partial class Libc
         void* argument,
         long size
     );
+
+    /// <summary>A system call that the C library has no function for, and that may take time.</summary>
+    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
+    internal static partial long Call(long number, long first, long second, long third, long fourth, long fifth);
+
+    /// <summary>For a socket that does not block.</summary>
+    [LibraryImport("libc", EntryPoint = "accept4", SetLastError = true)]
+    internal static partial int Accept(int fd, byte* address, uint* length, int flags);
 
     [LibraryImport("libc", EntryPoint = "mmap")]
     [SuppressGCTransition]

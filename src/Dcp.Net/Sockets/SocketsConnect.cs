@@ -105,7 +105,8 @@ internal sealed unsafe class SocketsConnect : IReadyHandler
             return;
         }
 
-        SocketsConnection connection = new(_reactor, _socket);
+        var family = _socket.AddressFamily;
+        SocketsConnection connection = new(_reactor, SocketFactory.DetachHandle(_socket), family);
         connection.Receive();
         _result.SetResult(ConnectResult.Connected(connection));
     }

@@ -7,8 +7,8 @@ using Dcp.Net.Kernel;
 namespace Dcp.Net.Sockets;
 
 /// <summary>
-/// A non-blocking .NET socket. The reactor calls <see cref="Work"/> when an operation is possible or a result has to be
-/// reported. A send is tried at once, and only its result waits for that.
+/// A socket that does not block. The reactor calls <see cref="Work"/> when an operation is possible or a result has to
+/// be reported. Before that, it may send the output of several connections in a <see cref="SendBatch"/>.
 /// </summary>
 internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
 {
@@ -20,7 +20,6 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
     /// <summary>Limit of receives in a row before other connections have their turn.</summary>
     private const int ReceivesAtOnce = 4;
 
-    private readonly Socket _socket;
     private readonly AddressFamily _family;
     private SocketsReactor _reactor;
     private ulong _token;
@@ -48,13 +47,12 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
     private EndPoint? _local;
     private Libc.Credentials? _peer;
 
-    internal SocketsConnection(SocketsReactor reactor, Socket socket)
+    internal SocketsConnection(SocketsReactor reactor, int fd, AddressFamily family)
         : base(reactor)
     {
         _reactor = reactor;
-        _socket = socket;
-        _fd = (int)socket.SafeHandle.DangerousGetHandle();
-        _family = socket.AddressFamily;
+        _fd = fd;
+        _family = family;
         Attach();
     }
 
@@ -100,8 +98,12 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
     internal void Work()
     {
         _isDeferred = false;
-        if (_sending is not null && !IsSent && _writable && !_released)
-            Send();
+        while (HasUnsent(out var data, out var length))
+        {
+            var count = (int)Libc.Send(_fd, data, (nuint)length, SendFlags);
+            Sent(count < 0 ? -Marshal.GetLastPInvokeError() : count);
+        }
+
         if (IsSent || (_released && _sending is not null))
         {
             if (_stopping || CanReceive)
@@ -128,6 +130,26 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
         }
     }
 
+    /// <summary>True if these bytes can be sent now.</summary>
+    internal bool HasUnsent(out byte* data, out int length)
+    {
+        var has = _sending is not null && !IsSent && _writable && !_released;
+        data = has ? _sending!.Address + _sendStart : null;
+        length = _sendEnd - _sendStart;
+        return has;
+    }
+
+    /// <summary>Notes the result of sending them: a number of bytes, or a negative errno.</summary>
+    internal void Sent(int result)
+    {
+        if (result >= 0)
+            _sendStart += result;
+        else if (result == -Errno.Again)
+            _writable = false;
+        else
+            _sendError = Errno.ToSocketError(-result);
+    }
+
     private protected override void StartReceive()
     {
         _receiving = true;
@@ -148,8 +170,6 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
         _sendEnd = block.End;
         _sendError = SocketError.Success;
         if (_writable)
-            Send();
-        if (IsSent)
             Defer();
     }
 
@@ -157,11 +177,10 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
 
     private protected override void Release()
     {
-        // The peer must not mistake an aborted stream for one that has ended.
         if (Error == SocketError.OperationAborted && _family != AddressFamily.Unix)
-            _socket.LingerState = new LingerOption(true, 0);
+            Descriptors.ResetOnClose(_fd);
         _reactor.Unwatch(_fd, _token);
-        _socket.Dispose();
+        _ = Libc.Close(_fd);
         _fd = -1;
         _released = true;
         if (_sending is not null)
@@ -182,9 +201,9 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
         // The log may ask for the names later, when another socket may have the same number.
         _ = (RemoteEndPoint, LocalEndPoint, PeerUserId);
         Detach();
-        _fd = -1;
-        _released = true;
-        return SocketFactory.DetachHandle(_socket);
+        var descriptor = _fd;
+        (_fd, _released) = (-1, true);
+        return descriptor;
     }
 
     private protected override void Attach()
@@ -237,26 +256,6 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
 
         if (CanReceive)
             Defer();
-    }
-
-    private void Send()
-    {
-        while (_sendStart < _sendEnd)
-        {
-            var data = _sending!.Address + _sendStart;
-            var count = (int)Libc.Send(_fd, data, (nuint)(_sendEnd - _sendStart), SendFlags);
-            if (count < 0)
-            {
-                var error = Errno.ToSocketError(Marshal.GetLastPInvokeError());
-                if (error == SocketError.WouldBlock)
-                    _writable = false;
-                else
-                    _sendError = error;
-                return;
-            }
-
-            _sendStart += count;
-        }
     }
 
     private void ReportSent()

@@ -1,15 +1,17 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Dcp.Net.Kernel;
 
 namespace Dcp.Net.Sockets;
 
 /// <summary>Accepts a few connections each time the socket is ready.</summary>
-internal sealed class SocketsListener : KernelListener<Socket>, IReadyHandler
+internal sealed unsafe class SocketsListener : KernelListener<int>, IReadyHandler
 {
     private const int AcceptsAtOnce = 32;
 
     private readonly SocketsReactor _reactor;
     private readonly int _fd;
+    private readonly AddressFamily _family;
     private ulong _token;
     private bool _accepting;
 
@@ -23,6 +25,7 @@ internal sealed class SocketsListener : KernelListener<Socket>, IReadyHandler
     {
         _reactor = (SocketsReactor)transport.KernelReactors[0];
         _fd = (int)socket.SafeHandle.DangerousGetHandle();
+        _family = socket.AddressFamily;
         if (!settings.IsHeld)
             Begin();
     }
@@ -31,11 +34,20 @@ internal sealed class SocketsListener : KernelListener<Socket>, IReadyHandler
 
     void IReadyHandler.Ready(uint events)
     {
-        // This check is faster than the exception if there is no connection to accept.
-        for (var i = 0; i < AcceptsAtOnce && _accepting && Socket.Poll(0, SelectMode.SelectRead); i++)
+        // A failed accept takes longer than a poll, and a process that shares the socket may have made it block.
+        for (var i = 0; i < AcceptsAtOnce && _accepting && (i == 0 || Socket.Poll(0, SelectMode.SelectRead)); i++)
         {
-            if (TryAccept() is { } arrival)
-                Deal(arrival, (int)arrival.SafeHandle.DangerousGetHandle());
+            var descriptor = Libc.Accept(_fd, null, null, Libc.AcceptFlags);
+            var errno = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
+            if (descriptor >= 0)
+            {
+                Deal(descriptor, descriptor);
+            }
+            else if (errno is not (Errno.Again or Errno.ConnectionAborted or Errno.Interrupted))
+            {
+                Unwatch();
+                Pause(Errno.ToSocketError(errno));
+            }
         }
     }
 
@@ -62,35 +74,8 @@ internal sealed class SocketsListener : KernelListener<Socket>, IReadyHandler
         Finish();
     }
 
-    private protected override Connection Open(KernelReactor reactor, Socket arrival)
-    {
-        arrival.Blocking = false;
-        return new SocketsConnection((SocketsReactor)reactor, arrival);
-    }
-
-    private Socket? TryAccept()
-    {
-        try
-        {
-            return Socket.Accept();
-        }
-        catch (SocketException e)
-            when (e.SocketErrorCode
-                    is SocketError.ConnectionAborted
-                        or SocketError.Interrupted
-                        or SocketError.WouldBlock
-            )
-        {
-            // This connection was lost, but the next may succeed.
-        }
-        catch (SocketException e)
-        {
-            Unwatch();
-            Pause(e.SocketErrorCode);
-        }
-
-        return null;
-    }
+    private protected override Connection Open(KernelReactor reactor, int arrival) =>
+        new SocketsConnection((SocketsReactor)reactor, arrival, _family);
 
     private void Unwatch()
     {

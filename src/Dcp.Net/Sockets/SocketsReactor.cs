@@ -5,7 +5,7 @@ using Dcp.Net.Kernel;
 
 namespace Dcp.Net.Sockets;
 
-/// <summary>An event loop on epoll. Data passes through .NET's sockets, which do not block.</summary>
+/// <summary>An event loop on epoll, with sockets that do not block.</summary>
 internal sealed unsafe class SocketsReactor : KernelReactor
 {
     /// <summary>
@@ -15,6 +15,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     internal const int BufferSize = 32 * 1024;
 
     private readonly Epoll _epoll = new();
+    private readonly SendBatch _batch = new();
     private readonly SlotTable<IReadyHandler> _slots = new();
     private List<SocketsConnection> _deferred = new(64);
     private List<SocketsConnection> _working = new(64);
@@ -37,10 +38,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     internal override Connection OpenDescriptor(int descriptor)
     {
         Descriptors.SetBlocking(descriptor, false);
-        return new SocketsConnection(
-            this,
-            new Socket(new SafeSocketHandle(descriptor, ownsHandle: true)) { Blocking = false }
-        );
+        return new SocketsConnection(this, descriptor, Descriptors.FamilyOf(descriptor));
     }
 
     /// <summary>
@@ -67,6 +65,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     public override void Dispose()
     {
         _epoll.Dispose();
+        _batch.Dispose();
         NativeMemory.Free(Buffer);
         base.Dispose();
     }
@@ -110,6 +109,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     private void RunDeferred()
     {
         (_working, _deferred) = (_deferred, _working);
+        _batch.Run(_working);
         foreach (var connection in _working)
             connection.Work();
         _working.Clear();

@@ -153,11 +153,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     private protected override void Release()
     {
         if (Error == SocketError.OperationAborted && _family != AddressFamily.Unix)
-        {
-            // The peer must not mistake an aborted stream for one that has ended.
-            Libc.LingerOption linger = new() { On = 1 };
-            _ = Libc.SetSocketOption(_fd, Libc.SolSocket, Libc.SoLinger, &linger, (uint)sizeof(Libc.LingerOption));
-        }
+            Descriptors.ResetOnClose(_fd);
 
         if (_receiving)
             _reactor.Cancel(_token, UringOperation.Receive);

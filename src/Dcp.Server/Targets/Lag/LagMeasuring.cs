@@ -38,14 +38,14 @@ internal sealed class LagMeasuring(TargetSet set, TargetServices services)
         var until = reactor.Now + reactor.ToTicks(LagJudge.Doubt * 1.5);
         while (reactor.Now < until && Use(reactor.Now) is { News: var news } watch)
         {
-            if (set.Members.All(member => member.Freshness.Verdict.IsDecided || !member.IsUp || member.EndPoint is null))
+            if (set.Members.All(host => host.Freshness.Verdict.IsDecided || !host.IsUp || host.EndPoint is null))
                 return;
             watch.Await(signal, news, until);
             await signal.WaitAsync();
         }
     }
 
-    /// <summary>Starts or stops measuring, depending on the entry and its clients. Called a few times a second.</summary>
+    /// <summary>Starts or stops measuring, as the entry and its clients need. Called a few times a second.</summary>
     internal void Care()
     {
         var now = services.Clock.GetTimestamp();

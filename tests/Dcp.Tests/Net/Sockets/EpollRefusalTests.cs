@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Dcp.Net.Sockets;
 using Dcp.Tests.Net.Conformance;
@@ -7,7 +6,7 @@ namespace Dcp.Tests.Net.Sockets;
 
 /// <summary>
 /// The kernel watches no more descriptors for a user than <c>fs.epoll.max_user_watches</c>. Here it refuses because it
-/// watches the same one already.
+/// cannot watch such a file.
 /// </summary>
 public sealed class EpollRefusalTests
 {
@@ -16,27 +15,23 @@ public sealed class EpollRefusalTests
     {
         await using var transport = SocketsTransport.Start(1, TimeProvider.System, null);
         var reactor = (SocketsReactor)transport.Reactors[0];
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        using Socket peer = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await peer.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken);
-        var socket = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
-        socket.Blocking = false;
+
+        // epoll watches no device that is always ready. The connection closes the descriptor.
+        using var device = File.OpenHandle("/dev/null");
+        var descriptor = (int)device.DangerousGetHandle();
+        device.SetHandleAsInvalid();
         TaskCompletionSource<SocketError> told = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() => _ = RunAsync());
 
-        Assert.Equal(SocketError.SocketError, await told.Task);
+        Assert.Equal(SocketError.AccessDenied, await told.Task);
 
         async Task RunAsync()
         {
-            SocketsConnection watched = new(reactor, socket);
-            SocketsConnection refused = new(reactor, socket);
+            SocketsConnection refused = new(reactor, descriptor, AddressFamily.InterNetwork);
             var activity = ConnectionScripts.Own(refused);
             refused.Receive();
             await ConnectionScripts.DrainAsync(refused, activity);
             told.SetResult(refused.Error);
-            // The first to end closes the socket that both have, which only a connection without an error still uses.
-            watched.Abort();
             refused.Abort();
         }
     }
