@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using Dcp;
 using Dcp.Commands;
 using Dcp.Manual;
+using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 
 if (!ToolsProgram.IsThis && ToolsProgram.VerbOf(args) is { } verb)
@@ -10,8 +11,15 @@ if (!ToolsProgram.IsThis && ToolsProgram.VerbOf(args) is { } verb)
 if (!ToolsProgram.IsThis && ToolsProgram.IsOverview(args))
     ToolsProgram.Continue(args);
 
-var isPgBouncer = PgBouncerCommand.IsFor(args);
-var root = isPgBouncer ? PgBouncerCommand.Create() : DcpCommand.Create();
+args = UrlWords.Hide(args);
+var variables = EnvironmentVariables.OfProcess();
+if (OwnName.Is(IsReadyCommand.Name))
+    return await new IsReadyCommand(variables).RunAsync(args, Console.Out, Console.Error);
+
+var afterName = PgBouncerCommand.AfterName(args, variables);
+var isPgBouncer = afterName is not null || PgBouncerCommand.IsFor(args);
+args = afterName ?? args;
+var root = isPgBouncer ? PgBouncerCommand.Create(variables) : DcpCommand.Create(variables);
 if (!isPgBouncer)
     GroupedHelp.AddTo(root);
 if (!isPgBouncer && HelpTopic.Find(root, args) is { Count: > 0 } topic)

@@ -2,6 +2,7 @@ using Dcp.Server.Config.Checks;
 using Dcp.Server.Config.Hba;
 using Dcp.Server.Config.Ini;
 using Dcp.Server.Config.Secrets;
+using Dcp.Server.Config.Table;
 
 namespace Dcp.Server.Config;
 
@@ -24,6 +25,28 @@ public static class ConfigLoader
         return Finish(reader, problems, path, before);
     }
 
+    /// <summary>Reads a file, variables, or both. Variables override the file.</summary>
+    /// <inheritdoc cref="Load(string, DcpConfig?)"/>
+    internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(
+        ConfigSource source,
+        DcpConfig? before = null
+    )
+    {
+        if (source.Variables is null)
+            return Load(source.Name, before);
+        ProblemList problems = new();
+        var added = VariableConfig.Read(source.File, source.Variables, problems);
+        // Without the entry of a faulty variable, the other checks would report the wrong things.
+        if (problems.HasErrors)
+            return (null, problems.ToList());
+        IniReader reader = new(problems, Sections.WhyNot);
+        if (source.File is not null)
+            reader.ReadFile(source.File);
+        return source.File is not null && reader.Files.Count == 0
+            ? (null, problems.ToList())
+            : Finish(reader, problems, source.Name, before, added);
+    }
+
     /// <summary>Reads a text as if it were in a file with this name.</summary>
     public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) LoadText(string text, string file)
     {
@@ -38,15 +61,35 @@ public static class ConfigLoader
     /// directory and as any user. The files named in the settings are not read, and a relative %include may also be
     /// next to the file. Null exactly when a problem is an error.
     /// </summary>
-    internal static (PoolerSettings? Settings, IReadOnlyList<ConfigProblem> Problems) LoadSettings(string path)
+    internal static (PoolerSettings? Settings, IReadOnlyList<ConfigProblem> Problems) LoadSettings(ConfigSource source)
     {
         ProblemList problems = new();
-        IniReader reader = new(problems, Sections.WhyNot) { AlsoIn = Path.GetDirectoryName(path) };
-        reader.ReadFile(path);
-        ConfigDraft draft = new(path, problems);
-        foreach (var entry in reader.Entries.Where(entry => entry.Section == Sections.Pooler))
+        IniReader reader = new(problems, Sections.WhyNot) { AlsoIn = Path.GetDirectoryName(source.File) };
+        if (source.File is not null)
+            reader.ReadFile(source.File);
+        var added = source.Variables is null ? [] : VariableConfig.Read(source.File, source.Variables, problems).All;
+        ConfigDraft draft = new(source.Name, problems);
+        foreach (var entry in reader.Entries.Concat(added).Where(entry => entry.Section == Sections.Pooler))
             draft.Add(entry);
         return (problems.HasErrors ? null : draft.Pooler, problems.ToList(reader.Files));
+    }
+
+    /// <summary>The configuration after a reload: settings that need a restart keep their value and origin.</summary>
+    internal static DcpConfig Reloaded(DcpConfig running, DcpConfig read)
+    {
+        Dictionary<string, Position> written = new(read.Written, StringComparer.Ordinal);
+        foreach (var setting in SettingsTable.Held(running.Pooler, read.Pooler))
+        {
+            written.Remove(setting.Name);
+            if (running.Written.TryGetValue(setting.Name, out var at))
+                written[setting.Name] = at;
+        }
+
+        return read with
+        {
+            Pooler = SettingsTable.Reloaded(running.Pooler, read.Pooler),
+            Written = written,
+        };
     }
 
     /// <summary>
@@ -57,22 +100,29 @@ public static class ConfigLoader
     {
         var old = config.Pooler;
         Position at = new(settings.ConfFile ?? "", 0);
-        var changed = config with { Pooler = settings };
+        Dictionary<string, Position> written = new(config.Written, StringComparer.Ordinal);
+        foreach (var setting in SettingsTable.Differences(old, settings))
+            written[setting.Name] = new Position("SET", 0);
+        var changed = config with { Pooler = settings, Written = written };
         if (settings.AuthFile != old.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
             changed = changed with
             {
-                Secrets = UserList.Read(settings.AuthFile, problems, at, ProblemSeverity.Error) ?? config.Secrets,
+                Secrets = UserList
+                    .Read(settings.AuthFile, problems, at, ProblemSeverity.Error)
+                    ?.Or(config.VariableUsers)
+                    ?? config.Secrets,
             };
         if (settings.AuthHbaFile != old.AuthHbaFile || settings.AuthIdentFile != old.AuthIdentFile)
             changed = changed with { Hba = HbaFiles.Read(settings, problems, _ => at) ?? config.Hba };
-        return changed;
+        return changed with { HasNoUsers = GlobalChecks.HasNoUsers(changed) };
     }
 
     private static (DcpConfig?, IReadOnlyList<ConfigProblem>) Finish(
         IniReader reader,
         ProblemList problems,
         string path,
-        DcpConfig? before = null
+        DcpConfig? before = null,
+        VariableEntries? added = null
     )
     {
         ConfigDraft draft = new(path, problems);
@@ -80,7 +130,13 @@ public static class ConfigLoader
             draft.Begin(section, at);
         foreach (var entry in reader.Entries)
             draft.Add(entry);
-        if (reader.Entries.Count == 0 && !problems.HasErrors)
+        foreach (var entry in added?.All ?? [])
+        {
+            draft.Begin(entry.Section, entry.At);
+            draft.Add(entry);
+        }
+
+        if (reader.Entries.Count == 0 && added?.All.Any() != true && !problems.HasErrors)
         {
             problems.Error(draft.WholeFile, "there is no setting in this file: it needs [databases] and [pgbouncer]");
             return (null, problems.ToList(reader.Files));
@@ -88,25 +144,34 @@ public static class ConfigLoader
 
         if (draft.Pooler.Strict)
             problems.Harden();
-        var secrets = SecretsOf(draft) ?? before?.Secrets ?? UserList.Empty;
-        var config = draft.Build(secrets, reader.Files) with
+        var users = added?.Users ?? UserList.Empty;
+        var secrets = (SecretsOf(draft, users) ?? before?.Secrets ?? UserList.Empty).Or(users);
+        var config = draft.Build(secrets, [.. reader.Files, .. added?.Files ?? []]) with
         {
+            VariableUsers = users,
+            IsInContainer = added?.Variables.IsInContainer == true,
             Hba = HbaFiles.Read(draft.Pooler, problems, draft.PositionOf) ?? before?.Hba ?? HbaRules.Empty,
         };
+        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config) };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
         EntryChecks.Run(config, draft);
         FrontendChecks.Run(config, draft);
         AddressChecks.Run(config, draft.Problems);
         WebChecks.Run(config, draft);
+        if (added is not null && reader.Files.Count == 0)
+            FilelessChecks.Run(config, draft);
         return (problems.HasErrors ? null : config, problems.ToList(reader.Files));
     }
 
+    private static bool IsMissingInImage(string path) => ImageFiles.IsUserList(path) && !Path.Exists(path);
+
     /// <summary>Null if there is a file that cannot be read.</summary>
-    private static UserList? SecretsOf(ConfigDraft draft)
+    private static UserList? SecretsOf(ConfigDraft draft, UserList ofVariables)
     {
         var path = draft.Pooler.AuthFile;
-        if (string.IsNullOrEmpty(path))
+        // PgBouncer's images create the file for the users of their variables.
+        if (string.IsNullOrEmpty(path) || (ofVariables.Count > 0 && IsMissingInImage(path)))
             return UserList.Empty;
         // With auth_type any, the file is only needed for passwords of forced users, and PgBouncer starts without it.
         var whenUnreadable = draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.Fault;

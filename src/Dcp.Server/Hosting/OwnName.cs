@@ -15,7 +15,10 @@ internal static class OwnName
         ? File.ReadAllText(CommandLine).Split('\0')[0]
         : "";
 
-    internal static bool IsPgBouncer { get; } = Path.GetFileNameWithoutExtension(s_word) == Sections.Pooler;
+    internal static bool IsPgBouncer { get; } = Is(Sections.Pooler);
+
+    /// <summary>The program was called by this name, as a copy or a link.</summary>
+    internal static bool Is(string name) => Path.GetFileNameWithoutExtension(s_word) == name;
 
     /// <summary>
     /// The path with which <paramref name="program"/>, this process's own file, was called, so that a process started

@@ -24,8 +24,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     private readonly Transport _transport;
 
-    /// <summary>The file that RELOAD reads: the first one, until SET conffile names another. Null: none.</summary>
-    private string? _file;
+    /// <summary>The source that RELOAD reads: the first one, until SET conffile names a file. Null: none.</summary>
+    private ConfigSource? _source;
     private readonly ClientListeners _listeners;
     private readonly Lock _gate = new();
 
@@ -45,7 +45,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     internal static Pooler Create(
         DcpConfig config,
         LineLoggerProvider logger,
-        string file,
+        ConfigSource source,
         Func<CancellationToken, Task<IReadOnlyCollection<string>>>? off = null,
         IClusterManager? manager = null
     ) =>
@@ -65,12 +65,13 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                 }
             ),
             logger,
-            file,
+            source.Name,
             hasCluster: true,
             off
         )
         {
             Manager = manager,
+            _source = source,
             _memory = new MemoryCare(),
         };
 
@@ -93,7 +94,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     )
     {
         _transport = transport;
-        _file = file;
+        _source = file is null ? null : new ConfigSource(file);
         Catalog catalog = new(config) { Registered = name => Log!.AutoDatabase(name) };
         Log = new PoolerLog(logger, () =>
             new LogSwitches(
@@ -218,14 +219,14 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// </summary>
     public IReadOnlyList<ConfigProblem>? Reload()
     {
-        if (_file is null)
+        if (_source is not { Name: var file } source)
             return null;
         lock (_gate)
         {
-            var (config, problems) = ConfigLoader.Load(_file, Host.Catalog.Config);
+            var (config, problems) = ConfigLoader.Load(source, Host.Catalog.Config);
             Report(problems);
             if (config is null)
-                return RefusedConfig.Report(Log, _file, problems);
+                return RefusedConfig.Report(Log, file, problems);
             var nodes = Host.Catalog.Config.ClusterNodes;
             var hasOthers = !config.ClusterNodes.SequenceEqual(nodes);
             if (hasOthers && (_cluster is null || config.ClusterSize == 0))
@@ -237,14 +238,14 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
             foreach (var setting in SettingsTable.Held(Host.Settings, config.Pooler))
                 Log.Warn($"{setting.Name} has changed: that needs a restart");
-            var unusable = Apply(config with { Pooler = SettingsTable.Reloaded(Host.Settings, config.Pooler) });
+            var unusable = Apply(ConfigLoader.Reloaded(Host.Catalog.Config, config));
             foreach (var text in unusable)
                 Log.Error(text);
             if (unusable.Count > 0)
                 return RefusedConfig.Report(
                     Log,
-                    _file,
-                    [.. unusable.Select(text => new ConfigProblem(ProblemSeverity.Error, _file, 0, text))]
+                    file,
+                    [.. unusable.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text))]
                 );
             if (hasOthers)
                 _cluster?.Configure(config.ClusterNodes);
@@ -252,7 +253,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             _ = Log.WatchAsync(Page.ConfigureAsync(), "web");
             if (!_isDeparting)
                 _otlp.Configure(config.Metrics);
-            _ = Log.Problems.End(ProblemKind.Config, _file);
+            _ = Log.Problems.End(ProblemKind.Config, file);
             Log.Note("configuration reloaded");
             return null;
         }
@@ -274,7 +275,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             foreach (var text in LoadTls(config.Pooler))
                 Log.Error(text);
             if (config.Pooler.ConfFile != Host.Settings.ConfFile)
-                _file = config.Pooler.ConfFile;
+                _source = config.Pooler.ConfFile is { } file ? new ConfigSource(file, _source?.Variables) : null;
             Activate(config);
             return change;
         }

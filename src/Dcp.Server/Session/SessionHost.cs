@@ -118,6 +118,12 @@ internal sealed class SessionHost
     /// </summary>
     internal StopRequest? RefusingServers { get; private set; }
 
+    /// <summary>The reason why a load balancer should send no clients, apart from a shutdown; null for none.</summary>
+    internal string? WhyNotReady =>
+        !Draining.IsEmpty ? "draining"
+        : Catalog.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
+        : null;
+
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
     internal bool IsEnding
     {

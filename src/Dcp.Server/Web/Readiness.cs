@@ -5,8 +5,8 @@ namespace Dcp.Server.Web;
 
 /// <summary>
 /// Answers supervisors and load balancers, without a login. <c>/health</c>: the process and each of its reactors
-/// respond. <c>/ready</c>: dcp should get new clients. That is not so during a shutdown, or while one of its addresses
-/// is drained. Neither depends on the database.
+/// respond. <c>/ready</c>: dcp should get new clients. That is not so during a shutdown, while one of its addresses is
+/// drained, or if no user can log in. Neither depends on the database.
 /// </summary>
 internal sealed class Readiness(IPoolerControl control, TimeProvider clock)
 {
@@ -32,8 +32,5 @@ internal sealed class Readiness(IPoolerControl control, TimeProvider clock)
             : Reply.TextAsync(context, StatusCodes.Status200OK, "ready\n");
 
     /// <summary>The reason why dcp should get no clients; null if it should.</summary>
-    internal string? WhyNot() =>
-        control.IsShuttingDown ? "shutting down"
-        : control.Host.Draining.IsEmpty ? null
-        : "draining";
+    internal string? WhyNot() => control.IsShuttingDown ? "shutting down" : control.Host.WhyNotReady;
 }

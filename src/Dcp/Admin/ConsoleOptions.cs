@@ -45,12 +45,15 @@ internal sealed class ConsoleOptions(string applicationName)
         var words = parsed.GetValue(Words) ?? [];
         var user = parsed.GetValue(User);
         var warnings = parsed.InvocationConfiguration.Error;
+        var variables = EnvironmentVariables.OfProcess();
         if (parsed.GetValue(Config) is { } file)
-            return (WithPassword(OfFile(file, user), warnings), words);
-        if (
-            words.Length == 0
-            || !words[0].Contains('=', StringComparison.Ordinal) && !words[0].Contains("://", StringComparison.Ordinal)
-        )
+            return (WithPassword(Of(ConfigSource.Find(file, variables)!, user), warnings), words);
+        var isNamed =
+            words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
+        // A container has one dcp, whose configuration this process finds in the same way.
+        if (!isNamed && variables.IsInContainer)
+            return (WithPassword(Of(ConfigSource.Find(null, variables)!, user), warnings), words);
+        if (!isNamed)
             throw new WorkloadInputException(
                 "name the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', or --config FILE"
             );
@@ -58,6 +61,22 @@ internal sealed class ConsoleOptions(string applicationName)
         if (user is not null)
             settings.Username = user;
         return (WithPassword(settings, warnings), words[1..]);
+    }
+
+    /// <summary>
+    /// The console of the dcp with this configuration, without a password. By TCP if its Unix socket is missing, as in
+    /// a container whose files are read-only.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The configuration has errors.</exception>
+    internal static SimpleQuerySettings AddressOf(ConfigSource source, string applicationName)
+    {
+        var pooler = Load(source);
+        if (
+            pooler.ListenAddr.Names.Count > 0
+            && !Path.Exists(Target.SocketPathOf(pooler.UnixSocketDir, pooler.ListenPort))
+        )
+            pooler = pooler with { UnixSocketDir = "" };
+        return ClientSettings.From(Of(pooler, source.Name, null), applicationName);
     }
 
     private static NpgsqlConnectionStringBuilder OfText(string text)
@@ -73,13 +92,20 @@ internal sealed class ConsoleOptions(string applicationName)
         return settings.Build();
     }
 
-    private static NpgsqlConnectionStringBuilder OfFile(string file, string? user)
+    private static PoolerSettings Load(ConfigSource source)
     {
-        var (pooler, problems) = ConfigLoader.LoadSettings(file);
-        if (pooler is null)
-            throw new InvalidDataException(
+        var (pooler, problems) = ConfigLoader.LoadSettings(source);
+        return pooler
+            ?? throw new InvalidDataException(
                 string.Join("\ndcp: ", problems.Where(problem => problem.Severity == ProblemSeverity.Error))
             );
+    }
+
+    private static NpgsqlConnectionStringBuilder Of(ConfigSource source, string? user) =>
+        Of(Load(source), source.Name, user);
+
+    private static NpgsqlConnectionStringBuilder Of(PoolerSettings pooler, string file, string? user)
+    {
         var settings = PostgresUri.ConsoleSettings();
         settings.Set("port", pooler.ListenPort.ToString(System.Globalization.CultureInfo.InvariantCulture));
         settings.Set("user", user ?? DcpConfig.ConsoleDatabase);

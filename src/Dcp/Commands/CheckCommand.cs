@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Dcp.Cluster.Config;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Haproxy;
+using Dcp.Server.Config.Table;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Commands;
@@ -15,9 +16,15 @@ namespace Dcp.Commands;
 /// </summary>
 internal static class CheckCommand
 {
-    public static Command Create()
+    internal const string Name = "check";
+
+    public static Command Create(EnvironmentVariables? variables = null)
     {
-        Argument<string> file = new("FILE") { Description = "The configuration file, in PgBouncer's dialect." };
+        SourceArgument argument = new("FILE", variables ?? EnvironmentVariables.None);
+        Option<bool> sources = new("--sources")
+        {
+            Description = "List the settings that are set, each with its origin. Always on if variables are read.",
+        };
         Option<bool> json = new("--json") { Description = "Write one JSON object to stdout instead of lines." };
         Option<bool> reload = new("--reload")
         {
@@ -27,20 +34,24 @@ internal static class CheckCommand
         {
             Description = "Also ask the databases: about max_connections, SCRAM secrets and row-level security.",
         };
-        Command command = new("check", "Check a configuration file and report every problem with its line.")
+        Command command = new(Name, "Check a configuration and report every problem with its line or variable.")
         {
-            file,
             json,
             reload,
             ask,
+            sources,
         };
+        argument.AddTo(command);
         command.SetAction(
             async (parsed, _) =>
             {
-                var path = parsed.GetRequiredValue(file);
-                var problems = parsed.GetValue(reload)
-                    ? ConfigLoader.Load(path).Problems
-                    : await CheckAsync(path, parsed.GetValue(ask));
+                var source = argument.Read(parsed);
+                var path = source.Name;
+                var (config, problems) = parsed.GetValue(reload)
+                    ? ConfigLoader.Load(source)
+                    : await CheckAsync(source, parsed.GetValue(ask));
+                var showsSources = parsed.GetValue(sources) || source.Variables is not null;
+                var settings = config is not null && showsSources ? SettingsOf(config) : null;
                 var ok = Count(problems, ProblemSeverity.Error) == 0;
                 var console = parsed.InvocationConfiguration;
                 if (parsed.GetValue(json))
@@ -51,13 +62,14 @@ internal static class CheckCommand
                                 ok,
                                 Count(problems, ProblemSeverity.Error),
                                 Count(problems, ProblemSeverity.Warning),
-                                problems.Select(p => new CheckReportProblem(p.Word, p.File, p.Line, p.Text))
+                                problems.Select(p => new CheckReportProblem(p.Word, p.File, p.Line, p.Text)),
+                                settings
                             ),
                             CheckReportJson.Default.CheckReport
                         )
                     );
                 else
-                    WriteLines(console.Output, console.Error, path, problems);
+                    WriteLines(console.Output, console.Error, path, problems, settings ?? []);
                 return ok ? 0 : 1;
             }
         );
@@ -65,20 +77,23 @@ internal static class CheckCommand
     }
 
     /// <summary>Checks a file. For an haproxy.cfg, it checks the result of <c>dcp import</c>.</summary>
-    private static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(string path, bool asks)
+    private static async Task<(DcpConfig?, IReadOnlyList<ConfigProblem>)> CheckAsync(ConfigSource source, bool asks)
     {
-        if (HaproxyImport.IsHaproxy(path))
-            return
-            [
-                new ConfigProblem(
-                    ProblemSeverity.Note,
-                    path,
-                    0,
-                    "this is an haproxy.cfg: 'dcp import' translates it, as follows"
-                ),
-                .. HaproxyImport.Translate(path).Problems,
-            ];
-        var (config, problems) = ConfigLoader.Load(path);
+        var path = source.Name;
+        if (source.File is not null && HaproxyImport.IsHaproxy(path))
+            return (
+                null,
+                [
+                    new ConfigProblem(
+                        ProblemSeverity.Note,
+                        path,
+                        0,
+                        "this is an haproxy.cfg: 'dcp import' translates it, as follows"
+                    ),
+                    .. HaproxyImport.Translate(path).Problems,
+                ]
+            );
+        var (config, problems) = ConfigLoader.Load(source);
         if (config is not null)
             problems =
             [
@@ -93,8 +108,15 @@ internal static class CheckCommand
             ];
 
         // A fault that would not prevent a start is still an error here.
-        return [.. problems.Select(problem => problem.Hardened)];
+        return (config, [.. problems.Select(problem => problem.Hardened)]);
     }
+
+    private static CheckReportSetting[] SettingsOf(DcpConfig config) =>
+        [
+            .. from setting in SettingsTable.All
+            where config.Written.ContainsKey(setting.Name)
+            select new CheckReportSetting(setting.Name, setting.Format(config.Pooler), config.SourceOf(setting.Name)),
+        ];
 
     /// <summary>Checks [cluster], which dcp itself hardly needs, but the hosts' cluster does.</summary>
     private static IEnumerable<ConfigProblem> OfCluster(DcpConfig config) =>
@@ -114,9 +136,12 @@ internal static class CheckCommand
         TextWriter output,
         TextWriter error,
         string path,
-        IReadOnlyList<ConfigProblem> problems
+        IReadOnlyList<ConfigProblem> problems,
+        CheckReportSetting[] settings
     )
     {
+        foreach (var setting in settings)
+            output.WriteLine($"{setting.Key} = {setting.Value} ({setting.Source})");
         foreach (var problem in problems)
             error.WriteLine(problem);
         var errors = Count(problems, ProblemSeverity.Error);
@@ -136,8 +161,11 @@ internal sealed record CheckReport(
     bool Ok,
     int Errors,
     int Warnings,
-    IEnumerable<CheckReportProblem> Problems
+    IEnumerable<CheckReportProblem> Problems,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IEnumerable<CheckReportSetting>? Settings
 );
+
+internal sealed record CheckReportSetting(string Key, string? Value, string Source);
 
 internal sealed record CheckReportProblem(string Severity, string File, int Line, string Text);
 

@@ -15,7 +15,7 @@ internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandL
 
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
-        ("Run a pooler", [ServeCommand.Name, "check", "admin", "top", "secret", "supervise"]),
+        ("Run a pooler", [ServeCommand.Name, "check", "ready", "admin", "top", "secret", "supervise"]),
         ("Come from HAProxy", ["import"]),
         ("Run a cluster", ["cluster", "lab"]),
         ("Measure", ["demo", "workload", "report", "bench"]),

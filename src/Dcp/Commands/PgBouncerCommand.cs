@@ -31,7 +31,16 @@ internal static class PgBouncerCommand
     /// <summary>PgBouncer has one exit code for all errors.</summary>
     internal static int ExitCodeOf(int code) => code == ExitCode.Done ? code : 1;
 
-    internal static RootCommand Create()
+    /// <summary>
+    /// The arguments after the word <c>pgbouncer</c> in a container's command, which the image passes to dcp; null if
+    /// they do not begin with it.
+    /// </summary>
+    internal static string[]? AfterName(string[] arguments, EnvironmentVariables variables) =>
+        variables.IsInContainer && arguments is [var first, .. var rest] && Path.GetFileName(first) == Name
+            ? rest
+            : null;
+
+    internal static RootCommand Create(EnvironmentVariables? variables = null)
     {
         Argument<FileInfo> file = new("config.ini") { Description = "Configuration file." };
         file.Validators.Add(given =>
@@ -59,7 +68,7 @@ internal static class PgBouncerCommand
         root.SetAction(
             (parsed, _) =>
                 ServeCommand.RunAsync(
-                    parsed.GetRequiredValue(file),
+                    ConfigSource.Find(parsed.GetRequiredValue(file).FullName, variables ?? EnvironmentVariables.None)!,
                     parsed.GetValue(quiet),
                     parsed.GetValue(verbose),
                     takeOver: parsed.GetValue(reboot),

@@ -12,16 +12,12 @@ using Dcp.Server.Takeover;
 namespace Dcp.Commands;
 
 /// <summary>
-/// <c>dcp serve FILE</c>: runs the pooler with this configuration until a signal or SHUTDOWN ends it.
+/// <c>dcp serve [FILE|URL]</c>: runs the pooler with this configuration until a signal or SHUTDOWN ends it.
 /// </summary>
 internal static class ServeCommand
 {
     internal const string Name = "serve";
 
-    private static readonly Argument<FileInfo> s_file = new("file")
-    {
-        Description = "Configuration in PgBouncer's dialect.",
-    };
     private static readonly Option<bool> s_quiet = new("--quiet", "-q")
     {
         Description = "Log to logfile only, not to stderr.",
@@ -49,11 +45,10 @@ internal static class ServeCommand
         Hidden = true,
     };
 
-    internal static Command Create()
+    internal static Command Create(EnvironmentVariables variables)
     {
-        Command command = new(Name, "Run the pooler that a configuration file describes.")
+        Command command = new(Name, "Run the pooler, from a configuration file or a database's URL.")
         {
-            s_file,
             s_quiet,
             s_verbose,
             s_reboot,
@@ -61,10 +56,12 @@ internal static class ServeCommand
             s_user,
             s_supervised,
         };
+        SourceArgument source = new("file", variables);
+        source.AddTo(command);
         command.SetAction(
             (parsed, _) =>
                 RunAsync(
-                    parsed.GetRequiredValue(s_file),
+                    source.Read(parsed),
                     parsed.GetValue(s_quiet),
                     parsed.GetValue(s_verbose),
                     parsed.GetValue(s_supervised),
@@ -77,7 +74,7 @@ internal static class ServeCommand
     }
 
     internal static async Task<int> RunAsync(
-        FileInfo file,
+        ConfigSource source,
         bool quiet,
         bool verbose,
         bool supervised = false,
@@ -86,25 +83,19 @@ internal static class ServeCommand
         string? user = null
     )
     {
-        var (config, problems) = ConfigLoader.Load(file.FullName);
+        source = source with { File = source.File is { } file ? Path.GetFullPath(file) : null };
+        var (config, problems) = ConfigLoader.Load(source);
         var startsDaemon = daemon && !Daemon.IsOne;
 
         // The process that starts a daemon has shown the problems already.
-        var isShown = Daemon.IsOne && config is not null;
-        foreach (var problem in problems)
-        {
-            // Faults that do not prevent a start go to the log, which is not open yet.
-            var isLogged = problem.Severity == ProblemSeverity.Fault && config is not null && !startsDaemon;
-            if (problem.Severity != ProblemSeverity.Note && !isLogged && !isShown)
-                await Console.Error.WriteLineAsync(problem.ToString());
-        }
-
+        if (!Daemon.IsOne || config is null)
+            await ShowAsync(problems, logsFaults: config is not null && !startsDaemon);
         if (config is null)
             return ExitCode.BadInput;
 
         var settings = config.Pooler;
         if (startsDaemon)
-            return await StartDaemonAsync(settings, file, verbose, takeOver, user);
+            return await StartDaemonAsync(settings, source, verbose, takeOver, user);
 
         if (Daemon.IsOne)
             Daemon.Detach();
@@ -123,13 +114,14 @@ internal static class ServeCommand
             await using var pooler = Pooler.Create(
                 config,
                 logger,
-                file.FullName,
+                source,
                 OffNodes.FindAsync,
                 PacemakerManager.Of(config)
             );
             using Signals signals = new(pooler);
             pooler.Log.Note(DescriptorUse.Line(config, descriptors));
             pooler.Report(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
+            ReportIgnoredVariables(pooler, source);
             pooler.SharesSockets = arrival is not null;
             await pooler.StartAsync();
             await pooler.StartWebAsync();
@@ -159,6 +151,27 @@ internal static class ServeCommand
         }
     }
 
+    /// <param name="logsFaults">Faults that do not prevent a start go to the log, which is not open yet.</param>
+    private static async Task ShowAsync(IReadOnlyList<ConfigProblem> problems, bool logsFaults)
+    {
+        foreach (var problem in problems)
+        {
+            if (problem.Severity != ProblemSeverity.Note && !(problem.Severity == ProblemSeverity.Fault && logsFaults))
+                await Console.Error.WriteLineAsync(problem.ToString());
+        }
+    }
+
+    private static void ReportIgnoredVariables(Pooler pooler, ConfigSource source)
+    {
+        if (
+            source.Variables is null
+            && OwnVariables.SettingsIn(EnvironmentVariables.OfProcess()).ToArray() is [_, ..] names
+        )
+            pooler.Log.Note(
+                $"ignoring {string.Join(", ", names)}: variables apply to a file only with {EnvironmentVariables.Override}=1"
+            );
+    }
+
     /// <summary>Prints the last lines of a start, with the next steps for a new user.</summary>
     private static void PrintNextSteps(Pooler pooler, DcpConfig config)
     {
@@ -185,7 +198,7 @@ internal static class ServeCommand
 
     private static async Task<int> StartDaemonAsync(
         PoolerSettings settings,
-        FileInfo file,
+        ConfigSource source,
         bool verbose,
         bool takeOver,
         string? user
@@ -203,7 +216,9 @@ internal static class ServeCommand
             await Console.Error.WriteLineAsync(
                 "dcp: there is neither a logfile nor syslog in the configuration: what dcp says will be lost"
             );
-        List<string> command = [.. OwnCommand.SameName, "serve", file.FullName, "--quiet"];
+        List<string> command = [.. OwnCommand.SameName, "serve", "--quiet"];
+        if (source.File is not null)
+            command.Insert(command.Count - 1, source.File);
         if (verbose)
             command.Add("--verbose");
         if (takeOver)

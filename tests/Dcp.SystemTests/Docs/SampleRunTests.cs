@@ -70,7 +70,8 @@ public sealed class SampleRunTests
     private static string CommandsOf(Sample sample) =>
         sample switch
         {
-            { Language: "sh", Mark: "serves" } => $"{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nwait_for 6432",
+            { Language: "sh", Mark: "serves" } =>
+                $"stop_serving\n{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nserving=$!\nwait_for 6432",
             { Language: "sh" } => sample.Text,
             { Mark: "added to the file above" } =>
                 $"cat >>sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",

@@ -3,33 +3,47 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>Runs the README's first example as it stands there, apart from the ports.</summary>
+/// <summary>Runs the README's first examples as they stand there, apart from the ports.</summary>
 public sealed class ReadmeTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task The_first_example_serves_an_application_and_the_console()
+    public async Task The_first_examples_serve_an_application_and_the_console()
     {
         await using (var admin = await postgres.ConnectAsync(user: Users.Admin))
             await admin.ExecuteAsync("create role app login password 'secret'");
         var port = Ports.Free();
         var blocks = await BlocksAsync(port);
-        var server = Assert.Single(blocks, block => block.Contains(" serve ", StringComparison.Ordinal));
+        await using (var fromUrl = await ServeAsync(blocks[0], port))
+            Assert.Contains("(1 row)", await AskAsync(blocks[1]), StringComparison.Ordinal);
 
+        port = Ports.Free();
+        blocks = await BlocksAsync(port);
+        await using var fromFile = await ServeAsync(blocks[2], port);
+        Assert.Contains("(1 row)", await AskAsync(blocks[1]), StringComparison.Ordinal);
+        Assert.Contains(" cl_waiting ", await AskAsync(blocks[3]), StringComparison.Ordinal);
+    }
+
+    private static Task<PoolerProcess> ServeAsync(string block, int port)
+    {
         // The shell makes way for dcp, which the test's signals are for.
-        var script = server
-            .Replace("./dcp serve", "exec ./dcp serve", StringComparison.Ordinal)
-            .Replace("./dcp", "\"$0\"", StringComparison.Ordinal);
-        var clients = Assert.Single(blocks, block => block.StartsWith("psql ", StringComparison.Ordinal));
-
-        await using var pooler = await DcpProcess.StartByAsync(
+        var script = block.Replace("./dcp serve", "exec \"$0\" serve", StringComparison.Ordinal);
+        return DcpProcess.StartByAsync(
             new PoolerConfig(),
-            command => ["/bin/sh", "-c", $"cd '{Path.GetDirectoryName(command[^1])}'\n{script}", command[0]],
+            command =>
+                [
+                    "env",
+                    $"DCP_LISTEN_PORT={port}",
+                    "/bin/sh",
+                    "-c",
+                    $"cd '{Path.GetDirectoryName(command[^1])}'\n{script}",
+                    command[0],
+                ],
             port
         );
-        var answers = (await Tool.RunAsync("/bin/sh", ["-e", "-c", clients])).EnsureSuccess().Output;
-        Assert.Contains("(1 row)", answers, StringComparison.Ordinal);
-        Assert.Contains(" cl_waiting ", answers, StringComparison.Ordinal);
     }
+
+    private static async Task<string> AskAsync(string block) =>
+        (await Tool.RunAsync("/bin/sh", ["-e", "-c", block])).EnsureSuccess().Output;
 
     private async Task<IReadOnlyList<string>> BlocksAsync(int port)
     {

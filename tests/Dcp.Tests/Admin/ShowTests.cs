@@ -218,6 +218,19 @@ public sealed class ShowTests
     }
 
     [Fact]
+    public async Task Dcp_config_names_the_origin_of_each_value()
+    {
+        await using var pooling = await Pooling.StartAsync();
+        var console = pooling.Connect();
+        string?[] Row(string key) => console.Query("SHOW DCP_CONFIG").Rows.Single(row => row[0] == key);
+
+        Assert.Equal(["pool_mode", "transaction", "t.ini:10"], Row("pool_mode"));
+        Assert.Equal(["default_pool_size", "20", "default"], Row("default_pool_size"));
+        console.Query("SET default_pool_size = 3");
+        Assert.Equal(["default_pool_size", "3", "SET"], Row("default_pool_size"));
+    }
+
+    [Fact]
     public async Task Config_follows_set()
     {
         await using var pooling = await Pooling.StartAsync();

@@ -26,7 +26,10 @@ public sealed class UsageErrorsTests
         "dcp: dcp serve does not know '--verbos'; did you mean \"--verbose\"?\nSee 'dcp serve --help'.\n"
     )]
     [InlineData("check -x", "dcp: dcp check does not know '-x'\nSee 'dcp check --help'.\n")]
-    [InlineData("serve", "dcp: Required argument 'file' missing for command: 'serve'\nSee 'dcp serve --help'.\n")]
+    [InlineData(
+        "serve",
+        "dcp: name a configuration file or a database's URL, or set DATABASE_URL\nSee 'dcp serve --help'.\n"
+    )]
     public void Says_what_is_wrong_and_where_to_read_on(string line, string expected) =>
         Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create().Parse(line.Split(' '))));
 

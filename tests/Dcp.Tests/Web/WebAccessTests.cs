@@ -39,6 +39,16 @@ public sealed class WebAccessTests
     }
 
     [Fact]
+    public async Task Readiness_fails_while_no_user_can_log_in()
+    {
+        await using var web = await WebPooling.StartAsync(more: "auth_type = md5\nauth_file = /nowhere");
+        Assert.Equal((503, "no user can log in\n"), Of(await web.SendAsync(HttpMethod.Get, "/ready")));
+
+        web.Pooling.Pooler.Set("auth_user", "app");
+        Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
+    }
+
+    [Fact]
     public async Task Readiness_is_public_and_fails_while_clients_are_drained()
     {
         await using var web = await WebPooling.StartAsync();

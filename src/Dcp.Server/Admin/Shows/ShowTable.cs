@@ -45,6 +45,7 @@ internal static class ShowTable
         new PoolsShow("DCP_POOLS"),
         new ClientsShow("DCP_CLIENTS"),
         new DcpStatsShow(),
+        new DcpConfigShow(),
     ];
 
     /// <summary>

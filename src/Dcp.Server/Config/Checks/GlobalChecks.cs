@@ -102,12 +102,9 @@ internal static class GlobalChecks
             );
         else if (
             !draft.Problems.HasErrors
-            && pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
-            && !(pooler.AuthType == AuthType.Hba && config.Hba.HasOutsideMethods)
-            && config.Secrets.Count == 0
+            && config.HasNoUsers
             && string.IsNullOrEmpty(pooler.AuthFile)
-            && !AsksDatabases(config)
-            && (config.Entries.Any() || config.Frontends.Count == 0)
+            && pooler.ConfFile != ConfigSource.EnvironmentName
         )
             draft.Problems.Warning(
                 draft.PositionOf("auth_type"),
@@ -132,6 +129,14 @@ internal static class GlobalChecks
                 );
         }
     }
+
+    /// <summary>Logins need a user's secret, and there is no source of one.</summary>
+    internal static bool HasNoUsers(DcpConfig config) =>
+        config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
+        && !(config.Pooler.AuthType == AuthType.Hba && config.Hba.HasOutsideMethods)
+        && config.Secrets.Count == 0
+        && !AsksDatabases(config)
+        && (config.Entries.Any() || config.Frontends.Count == 0);
 
     /// <summary>Users that are missing in auth_file may be found by auth_query.</summary>
     internal static bool AsksDatabases(DcpConfig config) =>

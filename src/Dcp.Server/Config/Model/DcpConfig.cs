@@ -57,6 +57,15 @@ public sealed record DcpConfig
     /// <summary>The content of auth_file at the time of reading; empty without one.</summary>
     public required UserList Secrets { get; init; }
 
+    /// <summary>The users that variables have added to <see cref="Secrets"/>.</summary>
+    internal UserList VariableUsers { get; init; } = UserList.Empty;
+
+    /// <summary>No client of a database can log in: there is no user, and no way to look one up.</summary>
+    internal bool HasNoUsers { get; init; }
+
+    /// <summary>dcp runs in its image, whose health check sees only the clients' port.</summary>
+    internal bool IsInContainer { get; init; }
+
     /// <summary>The content of auth_hba_file; empty without one.</summary>
     public Hba.HbaRules Hba { get; init; } = Config.Hba.HbaRules.Empty;
 
@@ -88,6 +97,9 @@ public sealed record DcpConfig
 
         return Fallback?.For(name);
     }
+
+    /// <summary>The origin of a setting's value: a file's line, a variable, SET, or a default.</summary>
+    internal string SourceOf(string setting) => Written.TryGetValue(setting, out var at) ? $"{at}" : "default";
 
     public UserConfig? FindUser(string name) => Users.GetValueOrDefault(name);
 }

@@ -39,6 +39,15 @@ public sealed class UserList
 
     public bool Contains(string user) => _secrets.ContainsKey(user);
 
+    internal static UserList Of(string user, string secret) =>
+        new(new(StringComparer.Ordinal) { [user] = new(secret) });
+
+    /// <summary>This list, and the users of the other one that are not in it.</summary>
+    internal UserList Or(UserList other) =>
+        other.Count == 0
+            ? this
+            : new(_secrets.UnionBy(other._secrets, user => user.Key).ToDictionary(StringComparer.Ordinal));
+
     /// <summary>
     /// The list, or null if the file cannot be read. That is reported at <paramref name="askedAt"/>, unless one of its
     /// lines is the reason.

@@ -159,6 +159,8 @@ internal static class Startup
         };
         if (ProxiedClient.RefuseNameless(session))
             return false;
+        if (HealthProbe.Refuse(session, parameters))
+            return false;
         if (session.Host.Tls.Required && session.Identity.Tls.Length == 0 && session.Connection.PeerUserId is null)
             return session.Fail(SqlState.InvalidAuthorization, "SSL required");
         if (session.Host.IsEnding && session.DatabaseName != DcpConfig.ConsoleDatabase)

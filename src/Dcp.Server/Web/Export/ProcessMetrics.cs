@@ -64,7 +64,7 @@ internal static class ProcessMetrics
                 "",
                 MetricType.Gauge,
                 "1 while new clients are accepted: what /ready answers.",
-                control.IsShuttingDown || !host.Draining.IsEmpty ? 0 : 1
+                control.IsShuttingDown || host.WhyNotReady is not null ? 0 : 1
             ),
             closed,
         ];

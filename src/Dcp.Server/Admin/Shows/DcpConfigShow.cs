@@ -1,0 +1,21 @@
+using Dcp.Server.Config.Table;
+
+namespace Dcp.Server.Admin.Shows;
+
+/// <summary>Every setting with its value and the origin of that value. SHOW CONFIG keeps PgBouncer's columns.</summary>
+internal sealed class DcpConfigShow()
+    : Show(
+        "DCP_CONFIG",
+        "key = setting",
+        "value = value that applies now",
+        "source = a file and line, a variable, `command line`, `SET`, or a default"
+    )
+{
+    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    {
+        var config = call.Host.Catalog.Config;
+        return SettingsTable.All.Select(setting =>
+            new[] { setting.Name, setting.Format(config.Pooler), config.SourceOf(setting.Name) }
+        );
+    }
+}

@@ -1,0 +1,109 @@
+using Dcp.Server.Config.Table;
+
+namespace Dcp.Server.Config;
+
+/// <summary>The variables of the image bitnami/pgbouncer, with that image's defaults.</summary>
+internal static class BitnamiVariables
+{
+    private const string Prefix = "PGBOUNCER_";
+    private const string Host = "POSTGRESQL_HOST";
+    private const string Password = "POSTGRESQL_PASSWORD";
+    private const string Database = "PGBOUNCER_DATABASE";
+
+    /// <summary>Settings whose variable has another name.</summary>
+    private static readonly (string Variable, string Setting)[] s_renamed =
+    [
+        ("PGBOUNCER_PORT", "listen_port"),
+        ("PGBOUNCER_LISTEN_ADDRESS", "listen_addr"),
+        ("PGBOUNCER_LOG_FILE", "logfile"),
+        ("PGBOUNCER_SOCKET_DIR", "unix_socket_dir"),
+        ("PGBOUNCER_SOCKET_MODE", "unix_socket_mode"),
+        ("PGBOUNCER_SOCKET_GROUP", "unix_socket_group"),
+    ];
+
+    /// <summary>
+    /// Names that the image gives no effect, or another one. Projects use PGBOUNCER_USER for their application's login.
+    /// </summary>
+    private static readonly string[] s_noSettings = ["user", "conffile", "auth_user", "listen_port", "listen_addr"];
+
+    /// <summary>A shared file of variables may also have the application's DATABASE_URL, which leads to dcp.</summary>
+    internal static bool NameDatabase(EnvironmentVariables variables) =>
+        variables.HasAny(Host)
+        || (variables.HasAny(Password, Database, DsnName(0)) && !EdoburuVariables.NameDatabase(variables));
+
+    /// <summary>Reads the whole configuration.</summary>
+    internal static void Read(VariableEntries entries)
+    {
+        Position at = new("default of bitnami/pgbouncer", 0);
+        entries.SetAll(
+            at,
+            ("listen_addr", "0.0.0.0"),
+            ("auth_type", "scram-sha-256"),
+            ("admin_users", UserOf(entries)),
+            ("ignore_startup_parameters", "extra_float_digits"),
+            ("server_tls_sslmode", "disable")
+        );
+        ImageFiles.UseUserList(ImageFiles.BitnamiDirectory, entries, at);
+        foreach (var setting in SettingsTable.All.Select(one => one.Name).Except(s_noSettings))
+            entries.Set(setting, entries.Read(Prefix + setting.ToUpperInvariant()));
+        foreach (var (variable, setting) in s_renamed)
+            entries.Set(setting, entries.Read(variable));
+        ReadDatabases(entries, at);
+        ReadUsers(entries);
+        if (entries.Read(Password) is null && entries.Find("auth_file") is null && !entries.Problems.HasErrors)
+        {
+            if (entries.Find("auth_type")?.Value == "trust")
+                entries.AddUser(UserOf(entries), "");
+            else
+                entries.Problems.Error(
+                    new Position(Password, 0),
+                    "this variable is missing: set it, or its _FILE form"
+                );
+        }
+    }
+
+    /// <summary>Reads the users alone. The image adds them even if a pgbouncer.ini is mounted.</summary>
+    internal static void ReadUsers(VariableEntries entries)
+    {
+        if (entries.Read(Password) is { } password)
+            entries.AddUser(UserOf(entries), password.Value);
+        entries.AddUsers(entries.Read("PGBOUNCER_USERLIST"));
+    }
+
+    private static void ReadDatabases(VariableEntries entries, Position at)
+    {
+        var name = entries.Read(Database)?.Value ?? "postgres";
+        if (name.Contains("://", StringComparison.Ordinal))
+        {
+            entries.Problems.Error(
+                new Position(Database, 0),
+                "this takes a database's name; a URL belongs in DATABASE_URL"
+            );
+            return;
+        }
+
+        var host = entries.Read(Host) ?? new("postgresql", at);
+        var dbName = entries.Read("POSTGRESQL_DATABASE")?.Value;
+        entries.AddDatabase(
+            name,
+            host.At,
+            [
+                ("host", host.Value),
+                ("port", entries.Read("POSTGRESQL_PORT")?.Value),
+                ("dbname", name == SharedEntry.Any ? null : dbName),
+                ("user", IsYes("PGBOUNCER_SET_DATABASE_USER") ? UserOf(entries) : null),
+                ("password", IsYes("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.Read(Password)?.Value : null),
+                ("auth_user", entries.Read("PGBOUNCER_AUTH_USER")?.Value),
+                ("connect_query", entries.Read("PGBOUNCER_CONNECT_QUERY")?.Value),
+            ]
+        );
+        for (var i = 0; entries.Read(DsnName(i)) is { } line; i++)
+            entries.AddLines(Sections.Databases, line);
+
+        bool IsYes(string variable) => entries.Read(variable)?.Value.ToLowerInvariant() is "yes" or "true" or "1";
+    }
+
+    private static string UserOf(VariableEntries entries) => entries.Read("POSTGRESQL_USERNAME")?.Value ?? "postgres";
+
+    private static string DsnName(int number) => $"{Prefix}DSN_{number}";
+}

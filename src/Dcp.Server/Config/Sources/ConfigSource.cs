@@ -1,0 +1,27 @@
+namespace Dcp.Server.Config;
+
+/// <summary>The origin of a configuration: a file, the environment, or both. A reload reads it again.</summary>
+/// <param name="File">Null if the environment has the whole configuration.</param>
+/// <param name="Variables">Null if the file is read alone.</param>
+internal sealed record ConfigSource(string? File, EnvironmentVariables? Variables = null)
+{
+    /// <summary>Stands in messages in the place of a file's name.</summary>
+    internal const string EnvironmentName = "environment";
+
+    internal string Name => File ?? EnvironmentName;
+
+    /// <summary>Chooses the source. Null if there is no file, and no variable names a database.</summary>
+    /// <param name="file">The file on the command line; null for none.</param>
+    internal static ConfigSource? Find(string? file, EnvironmentVariables variables)
+    {
+        if (file is null && variables.HasAny(EnvironmentVariables.CommandLine))
+            return new(null, variables);
+        if (variables.IsInContainer)
+            return new(ImageFiles.Choose(file, variables), variables);
+        if (file is not null)
+            return new(file, variables.OverridesFiles ? variables : null);
+        return OwnVariables.NameDatabase(variables) || variables.HasAny(OwnVariables.CommonUrl)
+            ? new(null, variables)
+            : null;
+    }
+}

@@ -1,0 +1,90 @@
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// A connection URL as libpq reads it. No message repeats a part of one, which could be the password.
+/// </summary>
+internal sealed class DatabaseUrl
+{
+    internal const string Form = "postgresql://USER:PASSWORD@HOST:PORT/DATABASE";
+
+    private const string Encode = "in a password, write / as %2F, ? as %3F, @ as %40 and % as %25";
+
+    private readonly OrderedDictionary<string, string> _keys = new(StringComparer.Ordinal);
+
+    private DatabaseUrl() { }
+
+    /// <summary>All parts that are not empty, by libpq's names: host, port, user, password, dbname, sslmode.</summary>
+    internal IReadOnlyDictionary<string, string> Keys => _keys;
+
+    internal string? this[string key] => _keys.GetValueOrDefault(key);
+
+    /// <summary>Null if the text is not a URL of a database; the reason is reported.</summary>
+    internal static DatabaseUrl? Parse(Variable text, ProblemList problems)
+    {
+        DatabaseUrl url = new();
+        if (url.Read(text.Value.Trim()) is not { } wrong)
+            return url;
+        problems.Error(text.At, $"{wrong}; the form is {Form}");
+        return null;
+    }
+
+    private string? Read(string text)
+    {
+        // SQLAlchemy's URLs name their driver after a plus sign.
+        if (
+            text.Split("://", 2) is not [var scheme, var rest]
+            || scheme.Split('+')[0] is not ("postgresql" or "postgres")
+        )
+            return "this is not a URL of PostgreSQL";
+        var (place, query) = Cut(rest, '?');
+        var (authority, path) = Cut(place, '/');
+        var at = authority.LastIndexOf('@');
+        if (path.Contains('@') || (!place.Contains('/') && query.Contains('@')))
+            return $"the URL has an @ after its host: {Encode}";
+        if (at >= 0)
+        {
+            var (user, password) = Cut(authority[..at], ':');
+            Put("user", user);
+            Put("password", password);
+        }
+
+        ReadHosts(authority[(at + 1)..]);
+        Put("dbname", path);
+        foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsOfName))
+                return $"the URL's parameters are not NAME=VALUE: {Encode}";
+            Put(key, value);
+        }
+
+        if (this["port"]?.Split(',').All(port => ushort.TryParse(port, out var number) && number > 0) == false)
+            return $"the URL's port is not a number from 1 to 65535: {Encode}";
+        if (_keys.Values.Any(value => value.Any(char.IsControl)))
+            return "the URL has a control character";
+        return this["host"] is null ? "the URL has no host (for a Unix socket, add ?host=/run/postgresql)" : null;
+
+        static bool IsOfName(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.';
+    }
+
+    private void ReadHosts(string text)
+    {
+        (string Host, string Port)[] hosts = [.. text.Split(',').Select(SplitPort)];
+        Put("host", string.Join(',', hosts.Select(one => one.Host)));
+        if (hosts.Any(one => one.Port.Length > 0))
+            Put("port", string.Join(',', hosts.Select(one => one.Port.Length > 0 ? one.Port : "5432")));
+
+        static (string, string) SplitPort(string host) =>
+            host is ['[', .. var inner] && Cut(inner, ']') is var (address, after)
+                ? (address, after.TrimStart(':'))
+                : Cut(host, ':');
+    }
+
+    private void Put(string key, string encoded)
+    {
+        if (encoded.Length > 0)
+            _keys[key] = Uri.UnescapeDataString(encoded);
+    }
+
+    private static (string Before, string After) Cut(string text, char mark) =>
+        text.Split(mark, 2) is [var before, var after] ? (before, after) : (text, "");
+}

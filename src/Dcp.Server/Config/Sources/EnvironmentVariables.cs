@@ -1,0 +1,67 @@
+using System.Collections;
+using System.Text.RegularExpressions;
+
+namespace Dcp.Server.Config;
+
+/// <summary>The environment of a process, as far as it configures dcp. Immutable.</summary>
+internal sealed partial class EnvironmentVariables
+{
+    internal const string Prefix = "DCP_";
+
+    /// <summary>Set by the container image. dcp does not guess it: a shell in a container is no pooler's.</summary>
+    internal const string Container = "DCP_CONTAINER";
+
+    /// <summary>Lets variables override a file. Without it, a stray variable cannot change a file's meaning.</summary>
+    internal const string Override = "DCP_OVERRIDE";
+
+    /// <summary>Holds the URLs of the command line, one per line, where the process list does not show them.</summary>
+    internal const string CommandLine = "DCP_COMMAND_LINE";
+
+    internal const string FileEnding = "_FILE";
+
+    private readonly Dictionary<string, string> _all;
+
+    internal EnvironmentVariables(IEnumerable<KeyValuePair<string, string>> all) =>
+        _all = all.Where(variable => !IsServiceLink(variable)).ToDictionary(StringComparer.Ordinal);
+
+    internal static EnvironmentVariables None { get; } = new([]);
+
+    /// <summary>The directory in which the image's paths begin; empty for the root.</summary>
+    internal string Root { get; init; } = "";
+
+    internal IEnumerable<string> Names => _all.Keys.Order(StringComparer.Ordinal);
+
+    internal bool IsInContainer => IsOn(Container);
+
+    internal bool OverridesFiles => IsInContainer || IsOn(Override);
+
+    /// <summary>Null if the variable is not set.</summary>
+    internal string? this[string name] => _all.GetValueOrDefault(name);
+
+    internal static EnvironmentVariables OfProcess() =>
+        new(
+            Environment
+                .GetEnvironmentVariables()
+                .Cast<DictionaryEntry>()
+                .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? ""))
+        );
+
+    /// <summary>One of the variables, or its form for a file, is set and not empty.</summary>
+    internal bool HasAny(params string[] names) =>
+        names.Any(name => this[name] is { Length: > 0 } || this[name + FileEnding] is { Length: > 0 });
+
+    private bool IsOn(string name) => Table.Kinds.Boolean.TryParse(this[name] ?? "", out var isOn) && isOn;
+
+    /// <summary>
+    /// Kubernetes sets variables for each Service. With one that is called pgbouncer, PGBOUNCER_PORT is
+    /// <c>tcp://10.0.0.1:6432</c>, which is not meant as a setting.
+    /// </summary>
+    private static bool IsServiceLink(KeyValuePair<string, string> variable) =>
+        (
+            variable.Key.EndsWith("_PORT", StringComparison.Ordinal)
+            && variable.Value.Split("://") is ["tcp" or "udp" or "sctp", _]
+        ) || ServiceLink().IsMatch(variable.Key);
+
+    [GeneratedRegex("_SERVICE_(HOST$|PORT($|_))|_PORT_[0-9]+_(TCP|UDP|SCTP)")]
+    private static partial Regex ServiceLink();
+}

@@ -1,0 +1,60 @@
+using Dcp.Server.Config.Table;
+
+namespace Dcp.Server.Config;
+
+/// <summary>Warns about variables and scripts that were meant for an image of PgBouncer, and have no effect.</summary>
+internal static class IgnoredVariables
+{
+    private const string Scripts = "/docker-entrypoint-initdb.d";
+
+    private static readonly string[] s_prefixes = ["PGBOUNCER_", "POSTGRESQL_", "BITNAMI_", "DATABASES_"];
+
+    private static readonly string[] s_databases =
+    [
+        "DATABASE_URL",
+        "DATABASE_URLS",
+        "DB_HOST",
+        "DB_PORT",
+        "DB_NAME",
+        "DB_USER",
+        "DB_PASSWORD",
+    ];
+
+    /// <summary>Call this after all variables have been read.</summary>
+    /// <param name="file">The configuration file; null for none.</param>
+    internal static void Report(VariableEntries entries, string? file)
+    {
+        foreach (var name in entries.Unread.Where(name => entries.Variables[name] != ""))
+        {
+            if (WhyIgnored(name, file) is { } reason)
+                entries.Problems.Warning(new Position(name, 0), $"this variable is ignored: {reason}");
+        }
+
+        var scripts = entries.Variables.Root + Scripts;
+        if (Directory.Exists(scripts))
+            entries.Problems.Warning(new Position(scripts, 0), "dcp runs no scripts at its start");
+    }
+
+    /// <summary>Null if the variable has nothing to do with a pooler.</summary>
+    private static string? WhyIgnored(string name, string? file)
+    {
+        var bare = name.StartsWith(s_prefixes[0], StringComparison.Ordinal) ? name[s_prefixes[0].Length..] : name;
+        var setting = bare is "USER" or "CONFFILE" ? null : SettingsTable.Find(bare.ToLowerInvariant());
+        var isTheirs =
+            s_prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+            || s_databases.Contains(VariableEntries.WithoutFileEnding(name));
+        return name switch
+        {
+            "PGBOUNCER_EXTRA_FLAGS" => "for --verbose, set DCP_VERBOSE=1",
+            "PGBOUNCER_INIT_SLEEP_TIME" or "PGBOUNCER_INIT_MAX_RETRIES" =>
+                "dcp starts at once, and connects to the database when a client needs it",
+            "PGBOUNCER_DAEMON_USER" or "PGBOUNCER_DAEMON_GROUP" => "dcp runs as the container's user",
+            "PGBOUNCER_FORCE_INITSCRIPTS" => "dcp runs no scripts at its start",
+            "PGBOUNCER_FAIL_ON_INVALID_DSN_FILE" => "a file that cannot be read is always an error",
+            _ when setting is not null => $"to set {setting.Name}, use {OwnVariables.NameOf(setting.Name)}",
+            _ when !isTheirs => null,
+            _ when file is not null => $"the configuration is in {file}",
+            _ => "'dcp help containers' lists the variables that count together",
+        };
+    }
+}

@@ -1,0 +1,118 @@
+using Dcp.Server.Config.Ini;
+using Dcp.Server.Config.Secrets;
+
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// Collects the entries and users that variables stand for. They are then checked like the lines of a file, with the
+/// variable's name as their position. A later entry replaces an earlier one.
+/// </summary>
+internal sealed class VariableEntries(EnvironmentVariables variables, ProblemList problems)
+{
+    private readonly OrderedDictionary<(string Section, string Name), IniEntry> _entries = new();
+    private readonly Dictionary<string, Variable?> _read = new(StringComparer.Ordinal);
+    private readonly List<string> _files = [];
+
+    internal EnvironmentVariables Variables => variables;
+
+    internal ProblemList Problems => problems;
+
+    internal IEnumerable<IniEntry> All => _entries.Values;
+
+    /// <summary>The users that variables name. Those of auth_file come first.</summary>
+    internal UserList Users { get; private set; } = UserList.Empty;
+
+    /// <summary>The files that variables were read from.</summary>
+    internal IReadOnlyList<string> Files => _files;
+
+    /// <summary>The names of the variables that have not been asked for.</summary>
+    internal IEnumerable<string> Unread =>
+        variables.Names.Where(name => !_read.ContainsKey(name) && !_read.ContainsKey(WithoutFileEnding(name)));
+
+    internal static string WithoutFileEnding(string name) =>
+        name.EndsWith(EnvironmentVariables.FileEnding, StringComparison.Ordinal)
+            ? name[..^EnvironmentVariables.FileEnding.Length]
+            : name;
+
+    /// <summary>
+    /// Reads a variable, or the file that NAME_FILE names. Null if neither is set, or after an error.
+    /// </summary>
+    /// <param name="mayBeEmpty">An empty value counts. Compose passes one for each variable that is not set.</param>
+    internal Variable? Read(string name, bool mayBeEmpty = false)
+    {
+        if (!_read.TryGetValue(name, out var variable))
+            _read[name] = variable = ReadEitherForm(name);
+        return mayBeEmpty || variable is { Value.Length: > 0 } ? variable : null;
+    }
+
+    /// <summary>Sets a setting of [pgbouncer]; nothing if the value is null.</summary>
+    internal void Set(string setting, Variable? value) => Add(Sections.Pooler, setting, value);
+
+    internal void SetAll(Position at, params (string Setting, string Value)[] defaults)
+    {
+        foreach (var (setting, value) in defaults)
+            Set(setting, new(value, at));
+    }
+
+    internal IniEntry? Find(string setting) => _entries.GetValueOrDefault((Sections.Pooler, setting));
+
+    internal void Add(string section, string name, Variable? value)
+    {
+        if (value is not null)
+            _entries[(section, name)] = new IniEntry(section, name, value.Value, value.At);
+    }
+
+    /// <summary>Adds an entry of [databases], without the keys that have no value.</summary>
+    internal void AddDatabase(string name, Position at, IEnumerable<(string Key, string? Value)> keys)
+    {
+        var pairs =
+            from key in keys
+            where !string.IsNullOrEmpty(key.Value)
+            select $"{key.Key}='{key.Value.Replace("'", "''", StringComparison.Ordinal)}'";
+        Add(Sections.Databases, name, new(string.Join(' ', pairs), at));
+    }
+
+    /// <summary>Adds a variable's lines to a section, as if they stood in a file.</summary>
+    internal void AddLines(string section, Variable? lines)
+    {
+        if (lines is null)
+            return;
+        IniReader reader = new(problems, Sections.WhyNot);
+        reader.ReadText($"[{section}]", lines.At.File);
+        reader.ReadText(lines.Value, lines.At.File);
+        foreach (var entry in reader.Entries)
+            Add(entry.Section, entry.Name, new(entry.Value, entry.At));
+    }
+
+    internal void AddUser(string name, string password) => Users = UserList.Of(name, password).Or(Users);
+
+    /// <summary>Adds users in the form of an auth_file.</summary>
+    internal void AddUsers(Variable? lines)
+    {
+        if (lines is not null)
+            Users = UserList.Parse(lines.Value, lines.At.File, problems).Or(Users);
+    }
+
+    private Variable? ReadEitherForm(string name)
+    {
+        var value = variables[name];
+        Position at = new(name + EnvironmentVariables.FileEnding, 0);
+        if (variables[at.File] is not { Length: > 0 } path)
+            return value is null ? null : new Variable(value, new Position(name, 0));
+        if (value is { Length: > 0 })
+        {
+            problems.Error(at, $"{name} is set too: set only one of them");
+            return null;
+        }
+
+        if (TextFile.Read(path, TextFile.LongestUserList, out _, out var wrong) is not { } text)
+        {
+            // A value that is no whole path may be the secret itself, in the wrong variable.
+            problems.Error(at, Path.IsPathRooted(path) ? $"{path}: {wrong}" : "cannot read the file that it names");
+            return null;
+        }
+
+        _files.Add(path);
+        return new Variable(text.TrimEnd('\n', '\r'), at);
+    }
+}

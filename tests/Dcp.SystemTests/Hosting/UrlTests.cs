@@ -1,0 +1,54 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Hosting;
+
+/// <summary>The program with a URL in the place of a file.</summary>
+public sealed class UrlTests(PostgresFixture postgres)
+{
+    [Fact]
+    public async Task The_password_is_required_and_leaves_the_process_list()
+    {
+        var port = Ports.Free();
+        var url = $"postgresql://{Users.Scram}:{Uri.EscapeDataString(Users.Password)}@127.0.0.1:{postgres.Port}/app";
+        string[] variables = [$"DCP_LISTEN_PORT={port}", $"DCP_ADMIN_USERS={Users.Scram}", "DCP_UNIX_SOCKET_DIR="];
+        await using var pooler = await DcpProcess.StartByAsync(
+            new PoolerConfig(),
+            command => ["env", .. variables, command[0], "serve", url],
+            port
+        );
+
+        Assert.Equal(["1"], (await AskAsync("app", "select 1")).EnsureSuccess().Lines);
+        var refused = await Tool.PsqlAsync(pooler.Conninfo("app", Users.Scram), "select 1", password: "wrong");
+        Assert.Contains("authentication failed", refused.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"listen_port|{port}|DCP_LISTEN_PORT",
+            (await AskAsync("pgbouncer", "RELOAD; SHOW DCP_CONFIG")).Lines
+        );
+        Assert.Equal(["1"], (await AskAsync("app", "select 1")).EnsureSuccess().Lines);
+        var ready = await Tool.RunAsync(
+            "env",
+            [.. variables, $"DCP_DATABASE_URL={url}", await DcpBinary.PathAsync(), "ready"]
+        );
+        Assert.Equal(["ready"], ready.EnsureSuccess().Lines);
+
+        var words = await File.ReadAllTextAsync($"/proc/{pooler.Pid}/cmdline", TestContext.Current.CancellationToken);
+        Assert.EndsWith("dcp\0serve\0", words, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", pooler.Log, StringComparison.Ordinal);
+
+        Task<ToolResult> AskAsync(string database, string sql) =>
+            Tool.PsqlAsync(pooler.Conninfo(database, Users.Scram), sql, password: Users.Password);
+    }
+
+    [Theory]
+    [InlineData(1, "command line: error: this is not a URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
+    [InlineData(1, "command line: error: this is not a URL", "serve", "host=db password=hunter2")]
+    [InlineData(2, "either a configuration file or a URL", "serve", "dcp.ini", "postgresql://app:hunter2@db/app")]
+    public async Task A_mistake_does_not_show_the_password(int code, string expected, params string[] words)
+    {
+        var result = await DcpProcess.RunAsync(words);
+
+        Assert.Equal(code, result.ExitCode);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", result.Error + result.Output, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,179 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Tests.Config.Sources;
+
+/// <summary>
+/// The variables and files of PgBouncer's images, in a directory that stands for the container's root.
+/// </summary>
+public sealed class ImageVariablesTests : IDisposable
+{
+    private const string Url = "DATABASE_URL=postgres://app:secret@db/shop";
+    private const string Example = "[databases]\n* = host=postgres user=u\n[pgbouncer]\nauth_type = any";
+    private const string Mounted = "[databases]\nmounted = host=x\n[pgbouncer]\nauth_user = app";
+
+    private readonly TempFolder _root = new();
+
+    public ImageVariablesTests()
+    {
+        Mount("etc/dcp/dcp.ini", Example);
+        Mount("usr/share/doc/dcp/examples/dcp.ini", Example);
+    }
+
+    public void Dispose() => _root.Dispose();
+
+    [Theory]
+    [InlineData("HOME=/", PoolMode.Transaction, 5432, "0.0.0.0:6432")]
+    [InlineData("MAX_CLIENT_CONN=50", PoolMode.Session, 5432, "0.0.0.0:6432")]
+    [InlineData("LISTEN_PORT=7000", PoolMode.Session, 7000, "")]
+    [InlineData("DCP_LISTEN_PORT=7000", PoolMode.Transaction, 7000, "")]
+    public void A_URL_has_edoburus_defaults_together_with_its_variables(
+        string variable,
+        PoolMode mode,
+        int port,
+        string also
+    )
+    {
+        var config = Given.Good(null, With(Url, variable));
+
+        Assert.Equal((mode, port), (config.Pooler.PoolMode, config.Pooler.ListenPort));
+        Assert.Equal(also, string.Join(',', config.Addresses.Keys));
+        Assert.Equal(("app", "secret"), (config.Databases["shop"].AuthUser, config.Secrets.Find("app")!.Text));
+    }
+
+    [Fact]
+    public void Edoburus_variables_become_an_entry_and_settings()
+    {
+        Mount("etc/pgbouncer/userlist.txt", "\"anna\" \"hers\"");
+
+        var config = Given.Good(
+            null,
+            With(
+                "DB_HOST=db",
+                "DB_PORT=5433",
+                "DB_USER=app",
+                "DB_PASSWORD=it's",
+                "POOL_SIZE=3",
+                "AUTH_TYPE=plain",
+                "USER=x",
+                "DB_NAME=",
+                "DCP_AUTH_TYPE=scram-sha-256"
+            )
+        );
+
+        Assert.Equal([new Target("db", 5433)], config.Fallback!.Targets);
+        Assert.Equal(
+            (3, AuthType.ScramSha256, null),
+            (config.SettingsOf(config.Fallback).PoolSize, config.Pooler.AuthType, config.Pooler.User)
+        );
+        Assert.Equal(("it's", "hers"), (config.Secrets.Find("app")!.Text, config.Secrets.Find("anna")!.Text));
+    }
+
+    [Fact]
+    public void Several_URLs_become_several_entries()
+    {
+        var config = Given.Good(null, With("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second"));
+
+        Assert.Equal(
+            ["first a one:5432", "second b two:5433"],
+            config.Entries.Select(one => $"{one.Name} {one.AuthUser} {one.Targets[0]}")
+        );
+        Assert.Equal(2, config.Secrets.Count);
+    }
+
+    [Fact]
+    public void Bitnamis_variables_become_entries_users_and_settings()
+    {
+        var config = Given.Good(
+            null,
+            With(
+                "POSTGRESQL_HOST=db",
+                "POSTGRESQL_USERNAME=app",
+                $"POSTGRESQL_PASSWORD_FILE={Mount("run/secrets/password", "it's\n")}",
+                "POSTGRESQL_DATABASE=shop",
+                "PGBOUNCER_DATABASE=front",
+                "PGBOUNCER_PORT=tcp://10.0.0.1:6432",
+                "PGBOUNCER_SET_DATABASE_USER=yes",
+                "PGBOUNCER_SET_DATABASE_PASSWORD=true",
+                "PGBOUNCER_CONNECT_QUERY=set timezone = 'UTC'",
+                "PGBOUNCER_DSN_0=reports=host=two dbname=shop",
+                "PGBOUNCER_USERLIST=\"anna\" \"hers\"",
+                "PGBOUNCER_MAX_CLIENT_CONN=200"
+            )
+        );
+
+        var entry = config.Databases["front"];
+        Assert.Equal(
+            ("shop", "app", "it's", "set timezone = 'UTC'"),
+            (entry.DbName, entry.User, entry.Password!.Text, entry.ConnectQuery)
+        );
+        Assert.Equal("two", config.Databases["reports"].Host);
+        Assert.Equal(
+            (6432, 200, PoolMode.Session),
+            (config.Pooler.ListenPort, config.Pooler.MaxClientConn, config.Pooler.PoolMode)
+        );
+        Assert.Equal(["app"], config.Pooler.AdminUsers.Names);
+        Assert.Equal("hers", config.Secrets.Find("anna")!.Text);
+    }
+
+    [Theory]
+    [InlineData(
+        "PGBOUNCER_EXTRA_FLAGS=--verbose",
+        "warning: this variable is ignored: for --verbose, set DCP_VERBOSE=1"
+    )]
+    [InlineData("PGBOUNCER_INIT_SLEEP_TIME=5", "warning: this variable is ignored: dcp starts at once")]
+    [InlineData("POOL_MODE=transaction", "warning: this variable is ignored: to set pool_mode, use DCP_POOL_MODE")]
+    [InlineData("PGBOUNCER_USER=app", "warning: this variable is ignored: 'dcp help containers'")]
+    [InlineData(Url, "warning: this variable is ignored: 'dcp help containers'")]
+    [InlineData("PGBOUNCER_PKT_BUF=8192", "warning: pkt_buf is accepted but has no effect")]
+    [InlineData("PGBOUNCER_DATABASE=postgresql://app:secret@db/shop", "error: this takes a database's name")]
+    public void A_variable_that_has_no_effect_is_reported(string variable, string expected)
+    {
+        var problem = Assert.Single(
+            Given.Load(null, With("POSTGRESQL_HOST=db", "POSTGRESQL_PASSWORD=secret", variable)).Problems
+        );
+
+        Assert.StartsWith($"{variable.Split('=')[0]}: {expected}", problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Bitnamis_password_is_required() =>
+        Assert.Equal(
+            ["POSTGRESQL_PASSWORD: error: this variable is missing: set it, or its _FILE form"],
+            Given.Load(null, With("POSTGRESQL_HOST=db")).Problems
+        );
+
+    [Theory]
+    [InlineData("etc/pgbouncer/pgbouncer.ini", 1)]
+    [InlineData("bitnami/pgbouncer/conf/pgbouncer.ini", 1)]
+    [InlineData("etc/dcp/dcp.ini", 0)]
+    public void A_mounted_file_comes_before_the_variables_of_other_images(string path, int users)
+    {
+        Mount(path, Mounted);
+
+        var (config, problems) = Given.Load(null, With(Url, "POOL_MODE=statement"));
+
+        Assert.Equal(
+            ("mounted", PoolMode.Session, users),
+            (config!.Entries.Single().Name, config.Pooler.PoolMode, config.Secrets.Count)
+        );
+        Assert.Contains("POOL_MODE: warning: this variable is ignored: to set pool_mode, use DCP_POOL_MODE", problems);
+    }
+
+    [Fact]
+    public void Without_variables_the_images_own_file_applies() =>
+        Assert.Equal("postgres", Given.Good(null, With()).Fallback!.Host);
+
+    [Fact]
+    public void The_file_in_the_command_of_edoburus_image_need_not_exist() =>
+        Assert.Equal("shop", Given.Good("/etc/pgbouncer/pgbouncer.ini", With(Url)).Entries.Single().Name);
+
+    private EnvironmentVariables With(params string[] variables) =>
+        Given.Variables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
+
+    private string Mount(string path, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(_root[path])!);
+        return _root.Write(path, text);
+    }
+}
