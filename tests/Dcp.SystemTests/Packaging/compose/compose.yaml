@@ -1,0 +1,75 @@
+# Services in the shapes that are common for PgBouncer's images, with only the image changed. For the test, x-user is
+# the client's user, and x-mode the mode of the mounted files.
+services:
+  url-alone:
+    image: dcp
+    environment:
+      DATABASE_URL: postgres://app:secret@postgres:5432/app
+    healthcheck:
+      test: ["CMD", "pg_isready", "-h", "localhost"]
+
+  edoburu-parts:
+    image: dcp
+    environment:
+      - DB_HOST=db
+      - DB_USER=app
+      - DB_PASSWORD=secret
+      - POOL_MODE=transaction
+      - ADMIN_USERS=postgres,app
+    healthcheck:
+      test: ["CMD-SHELL", "pg_isready -h 127.0.0.1 -p 5432 -U $DB_USER -d app || exit 1"]
+    x-user: anna
+
+  edoburu-port:
+    image: dcp
+    command: ["/usr/bin/pgbouncer", "/etc/pgbouncer/pgbouncer.ini"]
+    environment:
+      DATABASE_URL: postgresql://app:secret@db/app
+      LISTEN_PORT: 7000
+      AUTH_TYPE: scram-sha-256
+      MAX_CLIENT_CONN: 1000
+    healthcheck:
+      test: pg_isready -q -d postgresql://app@localhost:7000/app
+
+  edoburu-mounted:
+    image: dcp
+    environment:
+      POOL_MODE: transaction
+    volumes:
+      - ./edoburu.ini:/etc/pgbouncer/pgbouncer.ini:ro
+      - ./userlist.txt:/etc/pgbouncer/userlist.txt:ro
+    healthcheck:
+      test: ["CMD", "pg_isready", "--host=localhost", "-p6432"]
+
+  bitnami:
+    image: dcp
+    user: "1001:0"
+    environment:
+      POSTGRESQL_HOST: postgres
+      POSTGRESQL_USERNAME: app
+      POSTGRESQL_PASSWORD_FILE: /run/secrets/password
+      PGBOUNCER_DATABASE: app
+      PGBOUNCER_POOL_MODE: transaction
+      PGBOUNCER_INIT_SLEEP_TIME: 5
+    volumes:
+      - ./password.txt:/run/secrets/password:ro
+    healthcheck:
+      test: ["CMD-SHELL", "pg_isready -h localhost -p 6432 -U app"]
+
+  bitnami-mounted:
+    image: dcp
+    environment:
+      POSTGRESQL_USERNAME: app
+      POSTGRESQL_PASSWORD: secret
+    volumes:
+      - ./bitnami.ini:/bitnami/pgbouncer/conf/pgbouncer.ini:ro
+      - ./userlist.txt:/bitnami/pgbouncer/conf/userlist.txt:ro
+    x-user: anna
+
+  unreadable-users:
+    image: dcp
+    volumes:
+      - ./userlist.txt:/etc/dcp/userlist.txt:ro
+    healthcheck:
+      test: ["CMD", "pg_isready", "-h", "localhost", "-p", "6432"]
+    x-mode: 0600

@@ -1,0 +1,127 @@
+"""Containers without a container engine: the files of the image, each in a root and a network of its own.
+
+The caller provides new mount, network and process namespaces, DCP (the program) and POSTGRES (its directory).
+Everything is on a tmpfs, and all processes end with the script.
+"""
+import glob
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+
+import psycopg
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[3]
+IMAGE = json.loads((REPOSITORY / "packaging/image/config.json").read_text())
+SCRATCH = pathlib.Path("/run/sandbox")
+DATABASE = "10.77.0.1"
+PROGRAM = pathlib.Path(os.environ["DCP"])
+IS_NATIVE = not PROGRAM.with_suffix(".dll").exists()
+DOTNET = os.environ.get("DOTNET_ROOT", "")
+
+
+def run(*words):
+    subprocess.run([str(word) for word in words], check=True, stdout=subprocess.DEVNULL, cwd="/")
+
+
+def until(condition, what):
+    """Waits for a condition. The limit is only for one that never comes."""
+    limit = time.monotonic() + 120
+    while not (result := condition()):
+        assert time.monotonic() < limit, f"waited in vain for: {what() if callable(what) else what}"
+        time.sleep(0.05)
+    return result
+
+
+def connect(host, port=5432, user="app", dbname="app", **more):
+    return psycopg.connect(host=host, port=port, user=user, dbname=dbname, password="secret", autocommit=True, **more)
+
+
+def set_names(lines=""):
+    """Writes the hosts file of all containers, which stands in for the platform's DNS."""
+    text = f"127.0.0.1 localhost\n{DATABASE} db postgres postgresql\n{lines}"
+    # In one write of constant length, so that no reader sees half of a file.
+    with open(os.open(SCRATCH / "image/etc/hosts", os.O_WRONLY | os.O_CREAT, 0o644), "wb", buffering=0) as file:
+        file.write(text.ljust(4095).encode() + b"\n")
+
+
+def start():
+    """Makes the network, the image's files, and a PostgreSQL with the superuser app and the user anna."""
+    os.umask(0o022)
+    for name in [name for name in os.environ if name.startswith("PG")]:
+        del os.environ[name]
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    (SCRATCH / "data").mkdir(parents=True)
+    shutil.chown(SCRATCH / "data", "postgres")
+    run("sh", "-ec", f"ip link set lo up; ip link add pods type bridge; ip address add {DATABASE}/24 dev pods; ip link set pods up")
+    as_postgres = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"]
+    run(*as_postgres, f"{os.environ['POSTGRES']}/initdb", "-D", SCRATCH / "data", "-U", "app", "-A", "trust", "--no-sync")
+    with open(SCRATCH / "data/pg_hba.conf", "a") as rules:
+        rules.write("host all all 10.77.0.0/24 scram-sha-256\n")
+    options = "-c port=5432 -c listen_addresses=* -c unix_socket_directories= -c fsync=off"
+    run(*as_postgres, f"{os.environ['POSTGRES']}/pg_ctl", "start", "-t", "120", "-D", SCRATCH / "data", "-l", SCRATCH / "data/log", "-o", options)
+    with connect("127.0.0.1", dbname="postgres") as database:
+        for statement in ("alter role app password 'secret'", "create role anna login password 'secret'", "create database app"):
+            database.execute(statement)
+    run(REPOSITORY / "packaging/image/root", PROGRAM, SCRATCH / "image")
+    if not IS_NATIVE:
+        shutil.copytree(PROGRAM.parent, SCRATCH / "image/usr/bin", dirs_exist_ok=True)
+    set_names()
+
+
+class Container:
+    """A running container of the image."""
+
+    count = 0
+
+    def __init__(self, variables, files, command=None, user=IMAGE["User"]):
+        """`files` maps a path in the container to its text and mode."""
+        Container.count += 1
+        name = f"pod{Container.count}"
+        self.address = f"10.77.0.{10 + Container.count}"
+        self.root = SCRATCH / name
+        self.variables = dict(line.split("=", 1) for line in IMAGE["Env"]) | variables
+        self.enter = [shutil.which("nsenter"), f"--net=/run/netns/{name}", shutil.which("chroot"), f"--userspec={user}", self.root]
+        run("cp", "-al", SCRATCH / "image", self.root)
+        for path, (text, mode) in files.items():
+            file = self.root / path.lstrip("/")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.unlink(missing_ok=True)
+            file.write_text(text)
+            file.chmod(mode)
+        shared = ["/proc", "/dev"]
+        # A program that is not native needs the runtime and its libraries.
+        if not IS_NATIVE:
+            shared += [DOTNET, *glob.glob("/lib/*-linux-gnu")]
+            self.variables |= {"DOTNET_ROOT": DOTNET, "DOTNET_EnableDiagnostics": "0"}
+        for path in shared:
+            run("mount", "--mkdir", "--rbind", path, f"{self.root}{path}")
+        run("sh", "-ec", f"""ip netns add {name}; ip link add {name} master pods up type veth peer eth0 netns {name}
+            ip -n {name} address add {self.address}/24 dev eth0; ip -n {name} link set eth0 up; ip -n {name} link set lo up""")
+        with open(SCRATCH / f"{name}.log", "w") as log:
+            words = self.enter + IMAGE["Entrypoint"] + (command or IMAGE["Cmd"])
+            self.process = subprocess.Popen(words, env=self.variables, stdout=log, stderr=log)
+
+    @property
+    def log(self):
+        return self.root.with_suffix(".log").read_text()
+
+    def wait_for_log(self, text):
+        until(lambda: text in self.log or self.process.poll() is not None, lambda: f"{text}\n{self.log}")
+        assert text in self.log, self.log
+
+    def execute(self, *words):
+        return subprocess.run(self.enter + list(words), env=self.variables, capture_output=True, text=True)
+
+    def check_health(self, test):
+        """Runs a health check in Docker's notation."""
+        if isinstance(test, str):
+            test = ["CMD-SHELL", test]
+        return self.execute(*(["/bin/sh", "-c"] if test[0] == "CMD-SHELL" else []), *test[1:])
+
+    def show(self, table):
+        answer = self.execute("dcp", "admin", "--json", "SHOW", table)
+        assert answer.returncode == 0, answer.stderr
+        return json.loads(answer.stdout)
