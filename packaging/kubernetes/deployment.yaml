@@ -19,7 +19,7 @@ spec:
         app.kubernetes.io/name: dcp
     spec:
       # shutdown_notice, and then the longest transaction.
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 90
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
@@ -43,6 +43,8 @@ spec:
               containerPort: 6432
             - name: web
               containerPort: 8404
+            - name: peers
+              containerPort: 6433
           # Often, so that it is known in time that a pod ends.
           readinessProbe:
             httpGet:

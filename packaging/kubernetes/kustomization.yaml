@@ -4,13 +4,15 @@ kind: Kustomization
 resources:
   - deployment.yaml
   - service.yaml
+  - peers.yaml
   - disruption.yaml
 configMapGenerator:
   - name: dcp
     files: [dcp.ini]
 secretGenerator:
   - name: dcp
-    files: [userlist.txt]
+    # Make the key with: openssl rand -hex 32 >peer.key
+    files: [userlist.txt, peer.key]
 generatorOptions:
   # Under the same name: dcp takes up what has changed by itself, and no pod has to start anew for it.
   disableNameSuffixHash: true

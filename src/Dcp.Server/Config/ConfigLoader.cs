@@ -159,6 +159,7 @@ public static class ConfigLoader
         FrontendChecks.Run(config, draft);
         AddressChecks.Run(config, draft.Problems);
         WebChecks.Run(config, draft);
+        PeerChecks.Run(config, draft);
         if (added is not null && reader.Files.Count == 0)
             FilelessChecks.Run(config, draft);
         return (problems.HasErrors ? null : config, problems.ToList(reader.Files));

@@ -56,6 +56,7 @@ internal sealed class ChangedFiles(Pooler pooler)
             // Included even if the files were missing and could not be read.
             settings.AuthHbaFile,
             settings.AuthIdentFile,
+            settings.PeerKey?.File,
             settings.ClientTlsCertFile,
             settings.ClientTlsKeyFile,
             settings.ClientTlsCaFile,

@@ -114,6 +114,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         Host = new SessionHost(catalog, pools, Log, _console, transport.Reactors);
         _listeners = new ClientListeners(transport, Log, () => catalog.Settings, Host.Accept);
         _ownListeners = new OwnListeners(transport, Frontends, Host);
+        Peers = new PeerService(Host, transport);
         Page = new PageCare(this, transport.Reactors[0].Clock);
         HostLosses care = new(_listeners, _ownListeners, Page.MendAsync, Log);
         if (hasCluster && config.ClusterSize > 0)
@@ -149,6 +150,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     internal PoolerLog Log { get; }
 
     internal PageCare Page { get; }
+
+    internal PeerService Peers { get; }
 
     private void LookAfterMemory() => _memory?.Look();
 
@@ -192,6 +195,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         }
 
         _files.Begin();
+        Peers.Start(EndPoints);
         var first = _transport.Reactors[0];
         first.Post(Care);
         Host.Pools.ConfigureTargets();

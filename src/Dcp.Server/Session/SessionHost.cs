@@ -122,6 +122,7 @@ internal sealed class SessionHost
     internal string? WhyNotReady =>
         !Draining.IsEmpty ? "draining"
         : Catalog.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
+        : PeerGroup is { IsUnknown: true } ? "peer_dns_name does not list this dcp yet"
         : null;
 
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
@@ -183,9 +184,12 @@ internal sealed class SessionHost
     /// <summary>Cancel requests for clients of other processes.</summary>
     internal PeerCancels Peers { get; } = new();
 
+    /// <summary>The peers of peer_dns_name; null without that setting.</summary>
+    internal PeerGroup? PeerGroup { get; set; }
+
     /// <summary>
     /// Asks the other nodes to cancel the query of the client with this process id and secret. True if one of them has
-    /// done so. Null without a cluster.
+    /// done so. Null without a cluster or peer_dns_name.
     /// </summary>
     internal Func<int, byte[], Task<bool>>? CancelElsewhere { get; set; }
 

@@ -49,6 +49,7 @@ public sealed partial class ConfigurationDocTests
             "log",
             "TLS",
             "network",
+            "peers by DNS",
             "no effect",
             "databases",
             "users",
@@ -95,6 +96,7 @@ public sealed partial class ConfigurationDocTests
             _ when TimeoutSettings.All.Contains(setting) => "time limits",
             _ when AccessSettings.All.Contains(setting) => "logins and console",
             _ when ProcessSettings.All.Contains(setting) => "process",
+            _ when PeerSettings.All.Contains(setting) => "peers by DNS",
             _ => "network",
         };
 
@@ -106,6 +108,7 @@ public sealed partial class ConfigurationDocTests
                 .Concat(AccessSettings.All)
                 .Concat(ProcessSettings.All)
                 .Concat(NetworkSettings.All)
+                .Concat(PeerSettings.All)
             where PartOf(setting) == part
             let value = setting.Default is { Length: > 0 } text ? $"`{text}`" : ""
             let restart = setting.Changeable ? "" : " *(restart)*"

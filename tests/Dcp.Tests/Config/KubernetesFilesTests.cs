@@ -14,13 +14,15 @@ public sealed partial class KubernetesFilesTests
         using TempFolder folder = new();
         var config = ConfigText.Good(
             Read("dcp.ini")
+                .Replace("/etc/dcp/peer.key", folder.Write("peer.key", new string('a', 64)), StringComparison.Ordinal)
                 .Replace("/run/dcp", folder.Path, StringComparison.Ordinal)
                 .Replace("/etc/dcp", s_folder, StringComparison.Ordinal)
         );
 
         var deployment = Read("deployment.yaml");
         var ports = ContainerPort().Matches(deployment).Select(port => int.Parse(port.Groups[1].Value, Invariant));
-        Assert.Equal([config.Pooler.ListenPort, Assert.Single(config.Web!.Listen).Port], ports);
+        Assert.Equal([config.Pooler.ListenPort, Assert.Single(config.Web!.Listen).Port, config.Pooler.PeerPort], ports);
+        Assert.Contains($"name: {config.Pooler.PeerDnsName}\n", Read("peers.yaml"), StringComparison.Ordinal);
         var grace = int.Parse(GracePeriod().Match(deployment).Groups[1].Value, Invariant);
         Assert.True(config.Pooler.ShutdownNotice < TimeSpan.FromSeconds(grace));
         Assert.True(config.Secrets.Count > 0);

@@ -100,6 +100,10 @@ public sealed class SettingsTableTests
             "log_format",
             "log_slow_statements",
             "max_host_connections",
+            "peer_divide_limit",
+            "peer_dns_name",
+            "peer_key_file",
+            "peer_port",
             "pinned_idle_timeout",
             "queue_timeout",
             "reactors",
@@ -147,9 +151,12 @@ public sealed class SettingsTableTests
     [Fact]
     public void Setting_one_value_leaves_all_others_as_they_are()
     {
+        using TempFolder folder = new();
+        var key = folder.Write("key", new string('a', 64));
         foreach (var setting in SettingsTable.All)
         {
             var changed = OtherValues(setting)
+                .Append(key)
                 .Select(v => setting.Apply(PoolerSettings.Default, v))
                 .FirstOrDefault(c => c is not null && !setting.Same(c, PoolerSettings.Default));
 

@@ -1,10 +1,10 @@
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The entries of [peers].</summary>
+/// <summary>The entries of [peers], and the other addresses of peer_dns_name.</summary>
 internal sealed class PeersShow()
     : Show(
         "PEERS",
-        "peer_id:i = number of the peer",
+        "peer_id:i = number of the peer; 0 for an address of peer_dns_name",
         "host = where it is",
         "port:i = its port",
         "pool_size:i = cancel requests to it at a time"
@@ -13,7 +13,8 @@ internal sealed class PeersShow()
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
     {
         var config = call.Host.Catalog.Config;
-        return from peer in config.Peers.Values
+        var numbered =
+            from peer in config.Peers.Values
             orderby peer.Id
             select new string?[]
             {
@@ -22,5 +23,9 @@ internal sealed class PeersShow()
                 Cell.Of(peer.Port),
                 Cell.Of(peer.PoolSize ?? Math.Max(0, config.Pooler.DefaultPoolSize)),
             };
+        var found =
+            from peer in call.Host.PeerGroup?.Others ?? []
+            select new string?[] { "0", $"{peer.Address}", Cell.Of(peer.Port), "0" };
+        return numbered.Concat(found);
     }
 }

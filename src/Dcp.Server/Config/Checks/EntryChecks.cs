@@ -20,10 +20,6 @@ internal static class EntryChecks
     {
         EntryProblems problems = new(all, database.At, $"database \"{database.Name}\"");
         Targets(database, problems);
-        if (LeadsToItself(config, database))
-            problems.Warning(
-                "its host and port are dcp's own, so logins would hang: name the database's address, or change listen_port"
-            );
         Login(config, database, problems);
         SizeChecks.Database(config, database, problems);
         foreach (var (application, entry) in database.ByApplication.Routes)
@@ -44,17 +40,6 @@ internal static class EntryChecks
         IdentityChecks.Check(config, database, problems);
         PasswordChecks.Check(config, database, problems);
     }
-
-    /// <summary>An entry may lead to another entry of the same dcp, or to its console, but not to itself.</summary>
-    private static bool LeadsToItself(DcpConfig config, DatabaseConfig database) =>
-        (database.DbNameAsWritten ?? database.Name) == database.Name
-        && database.Targets.Any(target =>
-            target.Port == config.Pooler.ListenPort
-            && (target.Host == "localhost" ? "127.0.0.1" : target.Host) is var host
-            && config.Pooler.ListenAddr.Names.Any(own =>
-                own == host || (host == "127.0.0.1" && own is "*" or "0.0.0.0" or "localhost")
-            )
-        );
 
     private static void Targets(DatabaseConfig database, EntryProblems problems)
     {

@@ -16,9 +16,6 @@ internal static class UrlEntry
         ["connect_timeout"] = "server_connect_timeout",
     };
 
-    /// <summary>The setting that a parameter of libpq stands for; null if there is none.</summary>
-    internal static string? SettingFor(string parameter) => s_settings.GetValueOrDefault(parameter);
-
     /// <summary>Adds the URLs. Returns the valid ones.</summary>
     /// <param name="more">Returns further keys for a URL's entry.</param>
     internal static List<DatabaseUrl> AddAll(
@@ -61,7 +58,7 @@ internal static class UrlEntry
         {
             if ((key, value) is ("sslrootcert", "system"))
                 UseSystemAuthorities(url, at, entries);
-            else if (SettingFor(key) is { } setting)
+            else if (s_settings.TryGetValue(key, out var setting))
                 entries.Set(setting, new(value, at));
             else if (DatabaseKeys.All.Any(known => known.Name == key))
                 keys.Add((key, value));

@@ -17,6 +17,7 @@ public static class SettingsTable
         .. AccessSettings.All,
         .. ProcessSettings.All,
         .. NetworkSettings.All,
+        .. PeerSettings.All,
         .. EntrySettings.All,
     ];
 

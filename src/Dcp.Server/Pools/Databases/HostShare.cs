@@ -86,6 +86,22 @@ internal sealed class HostShare
             _places.Configure(owners, SharedPlaces<Database>.PartOf(certain, config.Pooler.HostGuaranteed, owners));
     }
 
+    /// <summary>
+    /// Follows a changed limit: closes idle servers above it, or opens servers for waiting clients. A busy server above
+    /// the limit is closed when it comes back.
+    /// </summary>
+    internal void Fit()
+    {
+        var excess = Budget.Taken - Budget.Limit;
+        foreach (var pool in Pools)
+        {
+            if (excess < 0)
+                pool.GrowForWaiters();
+            for (var idle = excess > 0 ? pool.Snapshot().Idle : 0; idle > 0 && excess > 0; idle--, excess--)
+                pool.EvictOldestIdle(PoolReason.AboveShare);
+        }
+    }
+
     /// <summary>Assigns a database's servers to a host, or to none with a limit.</summary>
     internal static void Place(Database database, HostShare? host)
     {

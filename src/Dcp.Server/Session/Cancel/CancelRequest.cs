@@ -41,6 +41,10 @@ internal static class CancelRequest
         session.Finish(isFound ? "successful cancel request" : "failed cancel request");
     }
 
+    /// <summary>Runs a request that a peer has passed on. True if the client is, or may be, on this host.</summary>
+    internal static async Task<bool> RunForPeerAsync(SessionHost host, int processId, byte[] secret) =>
+        await RunHereAsync(host, processId, secret) is not null || CancelInOtherProcess(host, processId, secret);
+
     /// <summary>
     /// Passes the request to the process that this one is taking over from, or to the one that is taking over. False if
     /// there is neither.

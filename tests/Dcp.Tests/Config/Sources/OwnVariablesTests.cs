@@ -139,10 +139,6 @@ public sealed class OwnVariablesTests : IDisposable
     [InlineData("DCP_USERLIST_FILE=hunter2", "DCP_USERLIST_FILE: error: cannot read the file that it names")]
     [InlineData("DATABASE_URL_FILE=/nowhere", "DATABASE_URL_FILE: error: DATABASE_URL is set too")]
     [InlineData("DCP_DATABASE_URL=postgresql://db/shop", "environment: error: no user can log in")]
-    [InlineData(
-        "DCP_DATABASE_URL=postgresql://a:b@localhost:6432/a",
-        "DCP_DATABASE_URL: warning: database \"a\": its host and port are dcp's own"
-    )]
     public void A_mistake_names_its_variable(string variable, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Load(Url, variable).Problems), StringComparison.Ordinal);
 

@@ -1,0 +1,51 @@
+using Dcp.Server.Config.Table;
+
+namespace Dcp.Server.Config;
+
+public sealed partial record PoolerSettings
+{
+    /// <summary>Empty if the process has no peers by DNS.</summary>
+    public string PeerDnsName { get; init; } = "";
+
+    public int PeerPort { get; init; }
+    public SigningKey? PeerKey { get; init; }
+    public bool PeerDivideLimit { get; init; }
+}
+
+/// <summary>Settings for several dcp that find each other by one DNS name.</summary>
+internal static class PeerSettings
+{
+    public static IEnumerable<Setting> All { get; } =
+    [
+        new TypedSetting<string?>(
+            "peer_dns_name =",
+            new ParsedKind<string?>("a host name", text =>
+                text.Length == 0 || Uri.CheckHostName(text) == UriHostNameType.Dns ? text : null
+            ),
+            s => s.PeerDnsName,
+            (s, v) => s with { PeerDnsName = v ?? "" },
+            "A name with the addresses of all dcp behind one load balancer. They pass cancel requests to each "
+                + "other: see docs/kubernetes.md."
+        ).NeedsRestart(),
+        new TypedSetting<int>(
+            "peer_port = 6433",
+            Kinds.Port,
+            s => s.PeerPort,
+            (s, v) => s with { PeerPort = v },
+            "Port for those requests, at the addresses of listen_addr. The same on all peers."
+        ).NeedsRestart(),
+        new TypedSetting<SigningKey?>(
+            "peer_key_file",
+            new KeyFileKind(),
+            s => s.PeerKey,
+            (s, v) => s with { PeerKey = v },
+            "Key that encrypts and authenticates those requests. `openssl rand -hex 32` makes one."
+        ),
+        new SwitchSetting(
+            "peer_divide_limit = 0",
+            s => s.PeerDivideLimit,
+            (s, v) => s with { PeerDivideLimit = v },
+            "Divides max_host_connections evenly among the addresses of peer_dns_name."
+        ),
+    ];
+}

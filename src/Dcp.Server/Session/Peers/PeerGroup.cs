@@ -1,0 +1,124 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The dcp that peer_dns_name leads to. DNS alone says who they are: there are no ids and no membership protocol. A
+/// cancel request for an unknown client goes to all of them. On any reactor.
+/// </summary>
+/// <param name="isOwn">Returns whether an address is one of this process. It may block.</param>
+internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddress, bool> isOwn)
+{
+    /// <summary>Limit of pending requests, so that random keys cannot flood the peers.</summary>
+    private const int MostUnderWay = 256;
+
+    /// <summary>A platform may remove an address while its dcp still finishes transactions.</summary>
+    private static readonly TimeSpan s_memory = TimeSpan.FromSeconds(60);
+
+    /// <summary>A platform that lists only ready pods would never list one that waits for it.</summary>
+    private static readonly TimeSpan s_longestUnlisted = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly TimeProvider _clock = host.Reactors[0].Clock;
+    private readonly long _started = host.Reactors[0].Clock.GetTimestamp();
+
+    /// <summary>The other peers, with the time at which DNS last listed each.</summary>
+    private readonly Dictionary<IPEndPoint, long> _seen = [];
+    private volatile IPEndPoint[] _others = [];
+    private volatile bool _wasListed;
+    private int _underWay;
+
+    /// <summary>The other peers that DNS lists now.</summary>
+    internal IReadOnlyList<IPEndPoint> Others => _others;
+
+    /// <summary>The peers cannot know this process yet, so cancel requests for its clients would be lost.</summary>
+    internal bool IsUnknown => !_wasListed && _clock.GetElapsedTime(_started) < s_longestUnlisted;
+
+    /// <summary>Looks the name up, unless that has just happened. If DNS fails, its last answer stays.</summary>
+    internal async Task RefreshAsync()
+    {
+        var settings = host.Settings;
+        IPEndPoint[] all =
+        [
+            .. (await resolver.ResolveAsync(new Target(settings.PeerDnsName, settings.PeerPort))).Cast<IPEndPoint>(),
+        ];
+
+        // A pod with both kinds of address counts once.
+        var family = all.Any(peer => peer.AddressFamily == AddressFamily.InterNetwork)
+            ? AddressFamily.InterNetwork
+            : AddressFamily.InterNetworkV6;
+        IPEndPoint[] listed = [.. all.Where(peer => peer.AddressFamily == family).Distinct()];
+        var others = await Reactor.Current!.OffloadAsync(() => Array.FindAll(listed, peer => !isOwn(peer.Address)));
+        lock (_gate)
+        {
+            _others = others;
+            _wasListed |= others.Length < listed.Length;
+            foreach (var peer in others)
+                _seen[peer] = _clock.GetTimestamp();
+            foreach (var (peer, _) in _seen.Where(one => _clock.GetElapsedTime(one.Value) > s_memory).ToArray())
+                _seen.Remove(peer);
+        }
+    }
+
+    /// <summary>Asks all peers at once to cancel a client's query. True as soon as one has the client.</summary>
+    internal async Task<bool> CancelAsync(int processId, byte[] secret)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _underWay) > MostUnderWay || secret.Length > PeerCall.LongestSecret)
+                return false;
+            var known = Known();
+            return await AnyAsync([.. known.Select(AskAsync), AskNewAsync(known)]);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _underWay);
+        }
+
+        // The client may be on a peer that has started since the last lookup.
+        async Task<bool> AskNewAsync(IPEndPoint[] asked)
+        {
+            await RefreshAsync();
+            return await AnyAsync([.. Known().Except(asked).Select(AskAsync)]);
+        }
+
+        async Task<bool> AskAsync(IPEndPoint peer)
+        {
+            var settings = host.Settings;
+            if (settings.PeerKey is not { } key)
+                return false;
+            var result = await Reactor.Current!.ConnectAsync(peer, SocketOptions.Of(settings), s_connectLimit);
+            if (result.Connection is not { } connection)
+                return false;
+            using PeerCall call = new(connection, s_answerLimit);
+            return await call.AskAsync(key, processId, secret);
+        }
+    }
+
+    private static async Task<bool> AnyAsync(List<Task<bool>> calls)
+    {
+        while (calls.Count > 0)
+        {
+            var first = await Task.WhenAny(calls);
+            if (await first)
+                return true;
+            calls.Remove(first);
+        }
+
+        return false;
+    }
+
+    private IPEndPoint[] Known()
+    {
+        lock (_gate)
+            return [.. _seen.Keys];
+    }
+}

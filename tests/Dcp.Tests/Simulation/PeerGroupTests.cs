@@ -1,0 +1,212 @@
+using System.Net;
+using Dcp.Net.Memory;
+using Dcp.Server.Admin;
+using Dcp.Tests.Config;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>Poolers that find each other by one DNS name pass cancel requests on, and divide a limit.</summary>
+public sealed class PeerGroupTests
+{
+    [Theory]
+    [InlineData(StartupCode.Protocol30, 1)]
+    [InlineData(StartupCode.Protocol32, 2)]
+    public async Task A_cancel_request_reaches_its_client_through_any_pod(int protocol, int seed)
+    {
+        await using Pods pods = new(seed: seed);
+        pods.StartListed(1, 2, 3);
+        var bystander = Sleep(pods, 2);
+        foreach (var (home, door) in pods.Listed!.SelectMany(_ => pods.Listed!, (home, door) => (home, door)))
+        {
+            var client = pods.At(home).Connect();
+            client.Protocol = protocol;
+            client.LogIn("alice", "app", World.Password);
+            pods.World.Run();
+            client.Query("sleep 600000");
+            pods.World.Run();
+            AssertCanceled(pods, client, door);
+        }
+
+        Assert.Equal((0, 9), (bystander.Answers, pods.World.Database.Cancels));
+        Assert.Equal(0, pods.World.Log.Count("internal error"));
+    }
+
+    [Fact]
+    public async Task A_wrong_secret_cancels_nothing()
+    {
+        await using Pods pods = new();
+        pods.StartListed(1, 2);
+        var client = Sleep(pods, 1);
+        var secret = client.CancelKey.ToArray();
+        secret[0]++;
+
+        var canceller = pods.At(2).Connect();
+        canceller.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, secret));
+        pods.World.Run();
+
+        Assert.Equal((true, 0, 1), (canceller.IsClosed, client.Answers, pods.World.Log.Count("failed cancel request")));
+    }
+
+    [Fact]
+    public async Task A_pod_that_has_started_since_the_last_poll_is_asked_too()
+    {
+        await using Pods pods = new();
+        pods.StartListed(1);
+        pods.World.AdvanceSeconds(1);
+        pods.StartListed(2);
+
+        Assert.Empty(pods[1].Host.PeerGroup!.Others);
+        AssertCanceled(pods, Sleep(pods, 2), door: 1);
+    }
+
+    [Fact]
+    public async Task A_pod_that_shuts_down_is_reached_after_DNS_has_dropped_it()
+    {
+        await using Pods pods = new();
+        pods.StartListed(1, 2);
+        var client = Sleep(pods, 2);
+        pods[2].Shutdown(ShutdownMode.WaitForServers);
+        pods.Listed = [1];
+        pods.World.AdvanceSeconds(30);
+
+        Assert.Null(pods.At(2).TryConnect());
+        AssertCanceled(pods, client, door: 1);
+    }
+
+    [Fact]
+    public async Task A_silent_pod_and_failing_DNS_delay_no_request()
+    {
+        await using Pods pods = new();
+        pods.World.Network.Swallow(new IPEndPoint(Pods.AddressOf(9), 6433));
+        pods.Listed = [9];
+        pods.StartListed(1, 2);
+        pods.Listed = null;
+        pods.World.AdvanceSeconds(100);
+
+        AssertCanceled(pods, Sleep(pods, 2), door: 1);
+    }
+
+    [Fact]
+    public async Task A_pod_with_another_key_is_refused_and_logged_once()
+    {
+        await using Pods pods = new();
+        pods.Listed = [2];
+        pods.StartListed(1);
+        pods.Start(2, key: 'b');
+        var client = Sleep(pods, 1);
+
+        pods.At(2).Cancel(client);
+        pods.At(2).Cancel(client);
+        pods.World.Run();
+
+        Assert.Equal((0, 2), (client.Answers, pods.World.Log.Count("failed cancel request")));
+        Assert.Equal(1, pods.World.Log.Count("check that all peers have the same peer_key_file"));
+    }
+
+    [Fact]
+    public async Task A_recorded_request_shows_no_key_and_cannot_be_sent_again()
+    {
+        await using Pods pods = new();
+        pods.Listed = [9];
+        pods.StartListed(1);
+        pods.Start(2);
+        var client = Sleep(pods, 2);
+        IPEndPoint home = new(Pods.AddressOf(2), 6433);
+        var first = MemoryPeer.Connect(pods.World.Network, home);
+        pods.World.Run();
+        var greeting = first.Take(first.Available);
+        MemoryPeer? recorder = null;
+        MemoryPeer.Listen(pods.World.Network, new IPEndPoint(Pods.AddressOf(9), 6433), peer =>
+            (recorder = peer).Write(greeting)
+        );
+        pods.At(1).Cancel(client);
+        pods.World.Run();
+        var request = recorder!.Take(recorder.Available);
+
+        MemoryPeer.Connect(pods.World.Network, home).Write(request);
+        pods.World.Run();
+        Assert.Equal((-1, 0), (request.AsSpan().IndexOf(client.CancelKey.Span), client.Answers));
+
+        // On the connection that it was made for, it works.
+        first.Write(request);
+        pods.World.Run();
+        Assert.Equal(SqlState.QueryCanceled, client.Take().SqlState);
+    }
+
+    [Fact]
+    public async Task A_pod_is_ready_when_DNS_lists_it_or_after_half_a_minute()
+    {
+        await using Pods pods = new();
+        pods.Start(1);
+        pods.Start(2);
+        Assert.Equal("peer_dns_name does not list this dcp yet", pods[1].Host.WhyNotReady);
+
+        pods.Listed = [1];
+        pods.World.AdvanceSeconds(3);
+        Assert.Equal((true, false), (pods[1].Host.WhyNotReady is null, pods[2].Host.WhyNotReady is null));
+        pods.World.AdvanceSeconds(28);
+        Assert.Null(pods[2].Host.WhyNotReady);
+    }
+
+    [Fact]
+    public async Task The_limit_of_a_host_follows_the_number_of_pods()
+    {
+        await using Pods pods = new("max_host_connections = 6\npeer_divide_limit = 1");
+        var database = pods.World.Database;
+        pods.StartListed(1);
+        pods.At(1).Use(8);
+        Assert.Equal(6, database.Backends.Count);
+
+        pods.StartListed(2, 3);
+        pods.World.AdvanceSeconds(3);
+        Assert.Equal(2, database.Backends.Count);
+        foreach (var pod in (int[])[1, 1, 1, 1, 2, 2, 2])
+            Sleep(pods, pod);
+        Assert.Equal(4, database.Backends.Count);
+
+        pods.Listed = [1, 2];
+        pods.World.AdvanceSeconds(3);
+        Assert.Equal(6, database.Backends.Count);
+    }
+
+    [Theory]
+    [InlineData("peer_key_file =", "needs peer_key_file")]
+    [InlineData("peer_key_file = /nowhere", "with 64 to 128 hexadecimal digits")]
+    [InlineData("peer_dns_name = dcp:6433", "it takes a host name")]
+    [InlineData("listen_addr =", "needs listen_addr")]
+    [InlineData("peer_port = 6432", "differs from listen_port")]
+    [InlineData("peer_id = 1", "use only one of the two")]
+    [InlineData("peer_divide_limit = 1", "no effect without max_host_connections")]
+    [InlineData("peer_divide_limit = 1\npeer_dns_name =", "needs peer_dns_name")]
+    public void A_mistake_in_the_settings_is_reported(string line, string expected)
+    {
+        using TempFolder folder = new();
+        var (_, problems) = ConfigText.Load(
+            $"[databases]\na = host=x user=u\n[pgbouncer]\n{ConfigText.Quiet}\nlisten_addr = *\npeer_dns_name = dcp\n"
+                + $"peer_key_file = {folder.Write("key", new string('a', 64))}\n{line}"
+        );
+
+        Assert.Contains(
+            expected,
+            Assert.Single(problems, one => !one.Contains(": note: ", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
+
+    private static SimClient Sleep(Pods pods, int pod)
+    {
+        var client = pods.At(pod).Login();
+        client.Query("sleep 600000");
+        pods.World.Run();
+        return client;
+    }
+
+    /// <summary>No time passes, so nothing may wait for a timeout.</summary>
+    private static void AssertCanceled(Pods pods, SimClient client, int door)
+    {
+        var canceller = pods.At(door).Cancel(client);
+        pods.World.Run();
+        Assert.Equal((SqlState.QueryCanceled, true), (client.Take().SqlState, canceller.IsClosed));
+    }
+}

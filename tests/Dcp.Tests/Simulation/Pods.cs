@@ -1,0 +1,75 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+using Dcp.Tests.Config;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// Several poolers with one configuration in a <see cref="World"/>, and the DNS name that lists them.
+/// </summary>
+internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly Dictionary<int, Pooler> _poolers = [];
+
+    /// <summary>Has the network, the database and the log. Its own pooler is no peer.</summary>
+    internal World World { get; } = World.Start(new WorldOptions { Reactors = 2, Seed = seed });
+
+    /// <summary>The numbers of the pods that DNS lists; null while DNS fails.</summary>
+    internal int[]? Listed { get; set; } = [];
+
+    internal Pooler this[int pod] => _poolers[pod];
+
+    internal static IPAddress AddressOf(int pod) => IPAddress.Parse($"10.0.1.{pod}");
+
+    /// <summary>Starts these pods, and lists them.</summary>
+    internal void StartListed(params int[] pods)
+    {
+        Listed = [.. Listed!, .. pods];
+        foreach (var pod in pods)
+            Start(pod);
+    }
+
+    internal void Start(int pod, char key = 'a')
+    {
+        var (config, problems) = ConfigLoader.LoadText(
+            $"""
+            [databases]
+            app = host=10.0.0.1
+            [pgbouncer]
+            listen_addr = {AddressOf(pod)}
+            unix_socket_dir =
+            auth_type = trust
+            auth_file = {_folder.Write("users", $"\"alice\" \"{World.Password}\"")}
+            pool_mode = transaction
+            peer_dns_name = dcp-peers
+            peer_key_file = {_folder.Write("key", new string(key, 64))}
+            {settings}
+            """,
+            "dcp.ini"
+        );
+        Assert.Empty(problems);
+        var pooler = _poolers[pod] = new Pooler(config!, World.Network, World.Log);
+        pooler.Peers.Lookup = _ =>
+            Listed is null
+                ? Task.FromException<IPAddress[]>(new SocketException((int)SocketError.TryAgain))
+                : Task.FromResult(Array.ConvertAll(Listed, AddressOf));
+        Assert.True(pooler.StartAsync().IsCompletedSuccessfully);
+        World.Run();
+    }
+
+    /// <summary>The world, whose next clients connect to this pod.</summary>
+    internal World At(int pod)
+    {
+        World.Front = new IPEndPoint(AddressOf(pod), 6432);
+        return World;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await World.DisposeAsync();
+        _folder.Dispose();
+    }
+}
