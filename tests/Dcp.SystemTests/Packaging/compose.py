@@ -59,8 +59,7 @@ def describe(service):
 
 
 sandbox.start()
-manual = re.search(r"```yaml\n(services:.*?)```", (sandbox.REPOSITORY / "docs/containers.md").read_text(), re.DOTALL)[1]
-for text in ((HERE / "compose.yaml").read_text(), manual):
+for text in ((HERE / "compose.yaml").read_text(), sandbox.sample("containers.md", "services")):
     for name, service in yaml.safe_load(text)["services"].items():
         if service["image"].startswith("dcp"):
             print(f"{name}: {describe(service)}", flush=True)

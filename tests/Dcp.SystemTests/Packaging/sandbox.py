@@ -7,6 +7,7 @@ import glob
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import time
@@ -16,6 +17,7 @@ import psycopg
 REPOSITORY = pathlib.Path(__file__).resolve().parents[3]
 IMAGE = json.loads((REPOSITORY / "packaging/image/config.json").read_text())
 SCRATCH = pathlib.Path("/run/sandbox")
+CERTIFICATE, KEY = SCRATCH / "data/server.crt", SCRATCH / "data/server.key"
 DATABASE = "10.77.0.1"
 PROGRAM = pathlib.Path(os.environ["DCP"])
 IS_NATIVE = not PROGRAM.with_suffix(".dll").exists()
@@ -35,6 +37,11 @@ def until(condition, what):
     return result
 
 
+def sample(page, first_word):
+    """The YAML sample of a page of the manual that begins with this word."""
+    return re.search(f"```yaml\n({first_word}:.*?)```", (REPOSITORY / "docs" / page).read_text(), re.DOTALL)[1]
+
+
 def connect(host, port=5432, user="app", dbname="app", **more):
     return psycopg.connect(host=host, port=port, user=user, dbname=dbname, password="secret", autocommit=True, **more)
 
@@ -47,20 +54,31 @@ def set_names(lines=""):
         file.write(text.ljust(4095).encode() + b"\n")
 
 
-def start():
-    """Makes the network, the image's files, and a PostgreSQL with the superuser app and the user anna."""
+def isolate():
+    """Makes the scratch directory and the network, and hides the user's own settings."""
     os.umask(0o022)
-    for name in [name for name in os.environ if name.startswith("PG")]:
+    for name in [name for name in os.environ if name.startswith(("PG", "HELM_", "KUBE")) or name.lower().endswith("_proxy")]:
         del os.environ[name]
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
-    (SCRATCH / "data").mkdir(parents=True)
+    SCRATCH.mkdir()
+    os.environ["HOME"] = str(SCRATCH)
+    # Without a fixed hardware address, the bridge's would change with each container.
+    run("sh", "-ec", f"""ip link set lo up; ip link add pods address 02:00:00:00:00:01 up type bridge
+        ip address add {DATABASE}/24 dev pods""")
+
+
+def start():
+    """Also makes the image's files, and a PostgreSQL with the superuser app and the user anna."""
+    isolate()
+    (SCRATCH / "data").mkdir()
     shutil.chown(SCRATCH / "data", "postgres")
-    run("sh", "-ec", f"ip link set lo up; ip link add pods type bridge; ip address add {DATABASE}/24 dev pods; ip link set pods up")
     as_postgres = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"]
     run(*as_postgres, f"{os.environ['POSTGRES']}/initdb", "-D", SCRATCH / "data", "-U", "app", "-A", "trust", "--no-sync")
     with open(SCRATCH / "data/pg_hba.conf", "a") as rules:
         rules.write("host all all 10.77.0.0/24 scram-sha-256\n")
-    options = "-c port=5432 -c listen_addresses=* -c unix_socket_directories= -c fsync=off"
+    run(*as_postgres, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=postgres",
+        "-addext", "subjectAltName=DNS:postgres", "-keyout", KEY, "-out", CERTIFICATE)
+    options = "-c port=5432 -c listen_addresses=* -c unix_socket_directories= -c fsync=off -c ssl=on"
     run(*as_postgres, f"{os.environ['POSTGRES']}/pg_ctl", "start", "-t", "120", "-D", SCRATCH / "data", "-l", SCRATCH / "data/log", "-o", options)
     with connect("127.0.0.1", dbname="postgres") as database:
         for statement in ("alter role app password 'secret'", "create role anna login password 'secret'", "create database app"):
@@ -76,8 +94,8 @@ class Container:
 
     count = 0
 
-    def __init__(self, variables, files, command=None, user=IMAGE["User"]):
-        """`files` maps a path in the container to its text and mode."""
+    def __init__(self, variables, files, command=None, user=IMAGE["User"], writable=None):
+        """`files` maps a path to its text and mode. With a list of `writable` directories, all others are read-only."""
         Container.count += 1
         name = f"pod{Container.count}"
         self.address = f"10.77.0.{10 + Container.count}"
@@ -91,13 +109,19 @@ class Container:
             file.unlink(missing_ok=True)
             file.write_text(text)
             file.chmod(mode)
-        shared = ["/proc", "/dev"]
+            os.chown(file, 0, int(user.split(":")[1]))
         # A program that is not native needs the runtime and its libraries.
+        shared = ["/proc", "/dev"] + ([] if IS_NATIVE else [DOTNET, *glob.glob("/lib/*-linux-gnu")])
+        for path in shared:
+            os.makedirs(f"{self.root}{path}", exist_ok=True)
+        if writable is not None:
+            run("mount", "--bind", "-o", "ro", self.root, self.root)
+            for path in writable:
+                run("mount", "-t", "tmpfs", "tmpfs", f"{self.root}{path}")
         if not IS_NATIVE:
-            shared += [DOTNET, *glob.glob("/lib/*-linux-gnu")]
             self.variables |= {"DOTNET_ROOT": DOTNET, "DOTNET_EnableDiagnostics": "0"}
         for path in shared:
-            run("mount", "--mkdir", "--rbind", path, f"{self.root}{path}")
+            run("mount", "--rbind", path, f"{self.root}{path}")
         run("sh", "-ec", f"""ip netns add {name}; ip link add {name} master pods up type veth peer eth0 netns {name}
             ip -n {name} address add {self.address}/24 dev eth0; ip -n {name} link set eth0 up; ip -n {name} link set lo up""")
         with open(SCRATCH / f"{name}.log", "w") as log:

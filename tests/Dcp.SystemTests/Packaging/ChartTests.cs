@@ -1,0 +1,59 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Packaging;
+
+/// <summary>The Helm chart, with the values that the manual shows.</summary>
+public sealed class ChartTests
+{
+    private static string Helm => FetchedTool.Find("kubernetes-helm", "helm");
+
+    [Fact]
+    public async Task Pods_with_the_rendered_configuration_serve_and_pass_cancel_requests_on() =>
+        Assert.Equal(
+            [
+                "liveness 200 metrics 200 without the token 401",
+                "dcp check: /etc/dcp/dcp.ini: 0 errors, 0 warnings",
+                "limit of each pod: 30 30 30",
+                "9 of 9 cancel requests arrived",
+                "limit with a fourth pod: 22",
+                "for the old pod through the new one: True",
+                "for the new pod through an old one: True",
+            ],
+            await Sandbox.RunAsync("pods.py", Helm)
+        );
+
+    [Theory]
+    [InlineData("image.repository=", "image.repository is empty")]
+    [InlineData("databases.app=host=db password=x", "databases.app has a password")]
+    [InlineData("settings.listen_port=5432", "the chart sets this itself")]
+    [InlineData("usersSecret=", "no user could log in")]
+    [InlineData("replica=2", "'replica' not allowed")]
+    public async Task A_mistake_in_the_values_is_refused(string value, string expected)
+    {
+        var chart = Path.Combine(DcpBinary.Root, "packaging", "helm", "dcp");
+        const string good = "--set=image.repository=dcp,databases.app=host=db,usersSecret=users";
+
+        var result = await Tool.RunAsync(Helm, ["template", chart, good, "--set", value]);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_real_API_server_accepts_the_chart_and_the_plain_manifests() =>
+        Assert.Equal(
+            [
+                "configmap/shop-dcp deployment.apps/shop-dcp poddisruptionbudget.policy/shop-dcp secret/shop-dcp-keys "
+                    + "secret/shop-dcp-users service/shop-dcp service/shop-dcp-peers",
+                "pod/one created (server dry run)",
+                "replicas 5 same keys True",
+                "pod/one created (server dry run)",
+            ],
+            await Sandbox.RunAsync(
+                "apiserver.py",
+                Helm,
+                Path.GetDirectoryName(FetchedTool.Find("kubernetes", "kube-apiserver"))!
+            )
+        );
+}
