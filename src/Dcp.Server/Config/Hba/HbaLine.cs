@@ -29,7 +29,13 @@ internal static class HbaLine
         tokens.TryWord(out var word, out _);
         if (MethodOf(word) is not { } method)
         {
-            wrong = word.Length == 0 ? "the method is missing" : $"the method \"{word}\" does not exist";
+            wrong = word switch
+            {
+                "" => "the method is missing",
+                "oauth" or "ident" or "radius" or "sspi" or "bsd" =>
+                    $"dcp does not support PostgreSQL's method \"{word}\"",
+                _ => $"the method \"{word}\" does not exist",
+            };
             return null;
         }
 

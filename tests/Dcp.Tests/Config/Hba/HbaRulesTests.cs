@@ -87,6 +87,7 @@ public sealed class HbaRulesTests
     [InlineData("host all", "a user is missing")]
     [InlineData("host all all", "an address is missing")]
     [InlineData("host all all 10.0.0.0/8", "the method is missing")]
+    [InlineData("host all all 10.0.0.0/8 oauth", "dcp does not support PostgreSQL's method \"oauth\"")]
     [InlineData("host all all 10.0.0.0/8 magic", "the method \"magic\" does not exist")]
     [InlineData("host all all 10.0.0.0/33 md5", "is not an address")]
     [InlineData("host all all example.com md5", "names of hosts are not looked up")]
