@@ -145,14 +145,17 @@ public static class ConfigLoader
         if (draft.Pooler.Strict)
             problems.Harden();
         var users = added?.Users ?? UserList.Empty;
-        var secrets = (SecretsOf(draft, users) ?? before?.Secrets ?? UserList.Empty).Or(users);
+        var listed = SecretsOf(draft, users);
+        var secrets = (listed ?? before?.Secrets ?? UserList.Empty).Or(users);
         var config = draft.Build(secrets, [.. reader.Files, .. added?.Files ?? []]) with
         {
             VariableUsers = users,
             IsInContainer = added?.Variables.IsInContainer == true,
             Hba = HbaFiles.Read(draft.Pooler, problems, draft.PositionOf) ?? before?.Hba ?? HbaRules.Empty,
         };
-        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config) };
+        // In a container, a mounted file often belongs to another user.
+        var isLocked = config.IsInContainer && listed is null && Path.Exists(draft.Pooler.AuthFile);
+        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canAsk: !isLocked) };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
         EntryChecks.Run(config, draft);

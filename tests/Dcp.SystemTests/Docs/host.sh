@@ -5,6 +5,7 @@ set -eE
 place=start
 trap 'echo "FAILED at $place"' ERR
 exec </dev/null
+unset "${!DCP_@}" DATABASE_URL
 
 ip link set lo up
 ip route add local 10.0.0.0/8 dev lo

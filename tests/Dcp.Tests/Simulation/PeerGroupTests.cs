@@ -1,5 +1,4 @@
 using System.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Admin;
 using Dcp.Tests.Config;
 using Dcp.Wire;

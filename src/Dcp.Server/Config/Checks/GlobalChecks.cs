@@ -131,11 +131,12 @@ internal static class GlobalChecks
     }
 
     /// <summary>Logins need a user's secret, and there is no source of one.</summary>
-    internal static bool HasNoUsers(DcpConfig config) =>
+    /// <param name="canAsk">False if auth_user lacks its own password, so that auth_query cannot help.</param>
+    internal static bool HasNoUsers(DcpConfig config, bool canAsk = true) =>
         config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
         && !(config.Pooler.AuthType == AuthType.Hba && config.Hba.HasOutsideMethods)
         && config.Secrets.Count == 0
-        && !AsksDatabases(config)
+        && !(canAsk && AsksDatabases(config))
         && (config.Entries.Any() || config.Frontends.Count == 0);
 
     /// <summary>Users that are missing in auth_file may be found by auth_query.</summary>

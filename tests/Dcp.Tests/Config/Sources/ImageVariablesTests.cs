@@ -69,6 +69,17 @@ public sealed class ImageVariablesTests : IDisposable
     }
 
     [Fact]
+    public void No_user_can_log_in_if_the_only_list_cannot_be_read()
+    {
+        Assert.False(Given.Good(null, With("DB_HOST=db")).HasNoUsers);
+
+        // Docker makes a directory if the file to mount is missing.
+        Directory.CreateDirectory(_root["etc/pgbouncer/userlist.txt"]);
+        Assert.True(Given.Load(null, With("DB_HOST=db")).Config!.HasNoUsers);
+        Assert.False(Given.Load(null, With(Url)).Config!.HasNoUsers);
+    }
+
+    [Fact]
     public void Several_URLs_become_several_entries()
     {
         var config = Given.Good(null, With("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second"));
