@@ -39,6 +39,7 @@ public sealed partial class PortabilityTests
         "dotnet.microsoft.com",
         "learn.microsoft.com",
         "github.com",
+        "token.actions.githubusercontent.com",
         "www.postgresql.org",
         "www.cockroachlabs.com",
         "www.pgbouncer.org",

@@ -1,0 +1,116 @@
+using System.Text.Json;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Packaging;
+
+/// <summary>The steps of a release that need no native build.</summary>
+public sealed class ReleaseTests
+{
+    /// <summary>
+    /// Makes a repository in $2 with the packaging of $1, at version 1.2.3, and runs the lines that follow.
+    /// </summary>
+    private const string Checkout = """
+        set -e
+        cd "$1"
+        cp -r package packaging LICENSE CHANGELOG.md Directory.Packages.props .gitignore "$2"
+        cd "$2"
+        unset SOURCE_DATE_EPOCH
+        export GIT_CONFIG_GLOBAL=/dev/null GIT_COMMITTER_DATE=2027-01-02T03:04:05Z
+        echo '<Version>1.2.3</Version>' >Directory.Build.props
+        printf '## Next\n- One change.\n' >CHANGELOG.md
+        git init -q && git add -A && git -c user.name=test -c user.email=test@example.org commit -qm one
+
+        """;
+
+    [Fact]
+    public async Task Only_a_tagged_commit_has_the_version_of_a_release()
+    {
+        using OpenDirectory checkout = new();
+
+        var lines = await RunAsync(
+            checkout,
+            """
+            between=$(./package version | tr - '~')
+            ./package version
+            for order in '1.2.3 lt' '1.2.4~rc.1 gt' '1.2.4 gt'; do dpkg --compare-versions $order "$between"; done
+            ./package version v1.2.3 2>/dev/null || echo refused
+            git tag v1.2.3
+            ./package version v1.2.3
+            echo more >>LICENSE
+            ./package version
+            """
+        );
+
+        Assert.Matches(@"^1\.2\.4-0\.dev\.20270102030405\.g[0-9a-f]{10}$", lines[0]);
+        Assert.Equal(["refused", "1.2.3", $"{lines[0]}.changed"], lines[1..]);
+    }
+
+    [Fact]
+    public async Task The_bill_of_materials_has_the_linked_packages_and_the_chart_has_the_version()
+    {
+        using OpenDirectory checkout = new();
+
+        var lines = await RunAsync(
+            checkout,
+            """
+            git tag v1.2.3
+            mkdir -p artifacts/bin src/Dcp/obj/Release
+            printf '#!/bin/sh\n' >artifacts/bin/dcp
+            printf '#!/bin/sh\necho native >artifacts/dcp.stamp\n' >dcp
+            chmod 755 dcp artifacts/bin/dcp
+            printf -- '-r:/packages/npgsql/10.0.3/lib/%s\n' one.dll two.dll >src/Dcp/obj/Release/dcp.ilc.rsp
+            ./package sbom chart >/dev/null
+            cd artifacts/packages
+            sha256sum --check --quiet SHA256SUMS
+            tar -xzOf dcp-1.2.3.tgz dcp/Chart.yaml | grep -x 'appVersion: .*'
+            cat dcp-1.2.3-*.cdx.json
+            """
+        );
+
+        Assert.Equal("appVersion: 1.2.3", lines[0]);
+        using var bill = JsonDocument.Parse(string.Join('\n', lines[1..]));
+        Assert.Collection(
+            bill.RootElement.GetProperty("components")
+                .EnumerateArray()
+                .Select(one => one.GetProperty("purl").GetString()),
+            purl => Assert.Equal("pkg:nuget/npgsql@10.0.3", purl),
+            purl => Assert.StartsWith("pkg:nuget/vizor.echarts@", purl, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task The_image_has_the_package_records_of_its_libraries()
+    {
+        using OpenDirectory root = new();
+
+        (
+            await Tool.RunAsync(Path.Combine(DcpBinary.Root, "packaging", "image", "root"), ["/bin/true", root.Path])
+        ).EnsureSuccess();
+
+        var records = string.Concat(Directory.GetFiles(root["var/lib/dpkg/status.d"]).Select(File.ReadAllText));
+        Assert.All(["libc6", "libssl3", "dash"], name =>
+            Assert.Contains($"Package: {name}", records, StringComparison.Ordinal)
+        );
+        Assert.True(File.Exists(root["etc/os-release"]));
+    }
+
+    [Fact]
+    public async Task The_workflow_passes_actionlint()
+    {
+        var workflow = Path.Combine(DcpBinary.Root, ".github", "workflows", "release.yml");
+
+        var result = await Tool.RunAsync(
+            FetchedTool.Find("actionlint", "actionlint"),
+            ["-shellcheck=", "-pyflakes=", workflow]
+        );
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Output));
+    }
+
+    private static async Task<string[]> RunAsync(OpenDirectory checkout, string lines) =>
+        [
+            .. (await Tool.RunAsync("bash", ["-c", Checkout + lines, "release", DcpBinary.Root, checkout.Path]))
+                .EnsureSuccess()
+                .Lines,
+        ];
+}
