@@ -1,4 +1,4 @@
-"""The common part of bench/reads and bench/pools: a scratch PostgreSQL with standbys, and dcp in front of them."""
+"""The common part of bench/reads and bench/lag: a scratch PostgreSQL with standbys, and dcp in front of them."""
 import os
 import subprocess
 import time

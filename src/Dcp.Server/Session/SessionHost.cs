@@ -118,6 +118,13 @@ internal sealed class SessionHost
     /// </summary>
     internal StopRequest? RefusingServers { get; private set; }
 
+    /// <summary>The reason why a load balancer should send no clients, apart from a shutdown; null for none.</summary>
+    internal string? WhyNotReady =>
+        !Draining.IsEmpty ? "draining"
+        : Catalog.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
+        : PeerGroup is { IsUnknown: true } ? "peer_dns_name does not list this dcp yet"
+        : null;
+
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
     internal bool IsEnding
     {
@@ -177,9 +184,12 @@ internal sealed class SessionHost
     /// <summary>Cancel requests for clients of other processes.</summary>
     internal PeerCancels Peers { get; } = new();
 
+    /// <summary>The peers of peer_dns_name; null without that setting.</summary>
+    internal PeerGroup? PeerGroup { get; set; }
+
     /// <summary>
     /// Asks the other nodes to cancel the query of the client with this process id and secret. True if one of them has
-    /// done so. Null without a cluster.
+    /// done so. Null without a cluster or peer_dns_name.
     /// </summary>
     internal Func<int, byte[], Task<bool>>? CancelElsewhere { get; set; }
 

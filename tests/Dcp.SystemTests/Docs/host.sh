@@ -5,6 +5,7 @@ set -eE
 place=start
 trap 'echo "FAILED at $place"' ERR
 exec </dev/null
+unset "${!DCP_@}" DATABASE_URL
 
 ip link set lo up
 ip route add local 10.0.0.0/8 dev lo
@@ -70,6 +71,13 @@ wait_for() {
     done
     echo "nothing listens on port $1"
     return 1
+}
+
+# stop_serving: ends the dcp of an earlier sample, so that the next one gets its port.
+stop_serving() {
+    [ -n "${serving:-}" ] || return 0
+    dcp admin 'host=/tmp port=6432 user=pgbouncer' SHUTDOWN
+    wait "$serving"
 }
 
 query() { psql -X -q -v ON_ERROR_STOP=1 -h 127.0.0.1 "$@"; }
