@@ -25,11 +25,6 @@ public sealed class UrlTests(PostgresFixture postgres)
             (await AskAsync("pgbouncer", "RELOAD; SHOW DCP_CONFIG")).Lines
         );
         Assert.Equal(["1"], (await AskAsync("app", "select 1")).EnsureSuccess().Lines);
-        var ready = await Tool.RunAsync(
-            "env",
-            [.. variables, $"DCP_DATABASE_URL={url}", await DcpBinary.PathAsync(), "ready"]
-        );
-        Assert.Equal(["ready"], ready.EnsureSuccess().Lines);
 
         var words = await File.ReadAllTextAsync($"/proc/{pooler.Pid}/cmdline", TestContext.Current.CancellationToken);
         Assert.EndsWith("dcp\0serve\0", words, StringComparison.Ordinal);

@@ -11,7 +11,7 @@ public sealed class ChartTests
     public async Task Pods_with_the_rendered_configuration_serve_and_pass_cancel_requests_on() =>
         Assert.Equal(
             [
-                "liveness 200 metrics 200 without the token 401",
+                "metrics 200 without the token 401",
                 "dcp check: /etc/dcp/dcp.ini: 0 errors, 0 warnings",
                 "limit of each pod: 30 30 30",
                 "9 of 9 cancel requests arrived",

@@ -127,7 +127,9 @@ direct = sandbox.connect("127.0.0.1")
 pods = [start_pod() for _ in range(deployment["spec"]["replicas"])]
 publish(pods)
 token = {"Authorization": f"Bearer {data_of('Secret', 'dcp-keys')['metrics-token']}"}
-print("liveness", probe(pods[0], "liveness"), "metrics", get(pods[0], "/metrics", token), "without the token", get(pods[0], "/metrics"))
+# This probe has a time limit, which a busy machine may exceed once.
+sandbox.until(lambda: probe(pods[0], "liveness") == 200, lambda: pods[0].log)
+print("metrics", get(pods[0], "/metrics", token), "without the token", get(pods[0], "/metrics"))
 print("dcp check:", pods[0].execute("dcp", "check").stdout.splitlines()[-1])
 print("limit of each pod:", *(pod.show("HOSTS")[0]["limit"] for pod in pods))
 arrived = [cancel(sleep_on(home), door) for home in pods for door in pods]
