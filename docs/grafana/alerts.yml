@@ -37,7 +37,8 @@ groups:
           summary: dcp on {{ $labels.instance }} is paused {{ $labels.db_namespace }}
           description: Clients wait until an administrator gives RESUME on the console.
       - alert: DcpHostProblem
-        expr: dcp_problem_count > 0
+        # A queue has alerts of its own.
+        expr: dcp_problem_count{kind!~"pool|busy|pinned"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,3 +1,4 @@
+using Dcp.Server.Diagnosis;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -19,7 +20,6 @@ internal sealed class ExpensiveState(IPoolerControl control)
     private const int Busy = 100;
 
     private const double LargeShare = 0.25;
-    private const int LongestStatement = 100;
 
     private const string LocalAdvice = "Use SET LOCAL or set_config(..., true) for settings of one transaction.";
     private const string HarmlessAdvice = "If a function leaves nothing in the session, add it to harmless_functions.";
@@ -84,37 +84,31 @@ internal sealed class ExpensiveState(IPoolerControl control)
     private void Report(Pool pool, Watch watch, long percent, Cause? top)
     {
         var log = control.Host.Log;
-        var text = StateCauseLine.Printable(
-            $"{NameOf(pool)}: session state is expensive: {percent} % of transactions cause a question or a cleaning. "
-                + (top is null ? $"{LocalAdvice} {HarmlessAdvice}" : Explain(top))
+        var text = Printable.Of(
+            $"{pool.Name()}: session state is expensive: {percent} % of transactions cause a question or a cleaning."
+                + (top is null ? "" : Explain(top))
         );
-        if (log.Problems.Add(ProblemKind.State, NameOf(pool), text, watch.IsReported ? 0 : 1))
-            log.Warn(text);
+        var advice = AdviceFor(top);
+        if (log.Problems.Add(ProblemKind.State, pool.Name(), text, watch.IsReported ? 0 : 1, advice))
+            log.Warn($"{text} {advice}");
         watch.IsReported = true;
     }
 
     private void End(Pool pool, Watch watch)
     {
-        if (watch.IsReported && control.Host.Log.Problems.End(ProblemKind.State, NameOf(pool)))
-            control.Host.Log.Note(StateCauseLine.Printable($"{NameOf(pool)}: session state is no longer expensive"));
+        if (watch.IsReported && control.Host.Log.Problems.End(ProblemKind.State, pool.Name()))
+            control.Host.Log.Note(Printable.Of($"{pool.Name()}: session state is no longer expensive"));
         watch.IsReported = false;
         watch.Costs = null;
     }
 
-    private static string Explain(Cause top)
-    {
-        var text = top.Statement.Text;
-        var statement = text.Length <= LongestStatement ? text : $"{text[..LongestStatement]}...";
+    private static string Explain(Cause top) => $" The top statement, {Finding.Quoted(top.Statement.Text)}, {top.Why}.";
 
-        // A function that is known to set something is not harmless: the next client would get the setting.
-        var advice =
-            $" {top.Why}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
-            : top.Why.Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
-            : $"{LocalAdvice} {HarmlessAdvice}";
-        return $"The top statement, \"{statement}\", {top.Why}. {advice}";
-    }
-
-    private static string NameOf(Pool pool) => $"{pool.Database.Name}/{pool.User.Name}";
+    /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
+    private static string AdviceFor(Cause? top) =>
+        $" {top?.Why}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
+        : $"{top?.Why}".Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
+        : $"{LocalAdvice} {HarmlessAdvice}";
 
     private readonly record struct Figures(long Transactions, long Questions, long Cleanings)
     {

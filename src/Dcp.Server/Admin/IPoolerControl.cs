@@ -1,6 +1,7 @@
 using System.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Table;
+using Dcp.Server.Diagnosis;
 using Dcp.Server.Frontends;
 using Dcp.Server.Session;
 
@@ -12,6 +13,8 @@ internal interface IPoolerControl
     SessionHost Host { get; }
 
     FrontendSet Frontends { get; }
+
+    Diagnoses Diagnoses { get; }
 
     /// <summary>Name and version of the program: <c>dcp 1.2.3</c>.</summary>
     string Version { get; }

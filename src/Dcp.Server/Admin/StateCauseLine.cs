@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 
@@ -23,9 +22,6 @@ internal sealed record StateCauseLine(
         orderby line.Questions + line.Cleanings descending, line.Database, line.User, line.Statement
         select line;
 
-    /// <summary>Replaces control characters, which a quoted name can bring into a terminal or the log.</summary>
-    internal static string Printable(string text) => StatementShape.ToText(Encoding.UTF8.GetBytes(text));
-
     private static StateCauseLine Of(Database database, StateCost cost) =>
         new(
             database.Name,
@@ -33,6 +29,6 @@ internal sealed record StateCauseLine(
             cost.Questions,
             cost.Cleanings,
             cost.Cause.Statement.Text,
-            Printable(cost.Cause.Why)
+            Printable.Of(cost.Cause.Why)
         );
 }

@@ -7,8 +7,8 @@ namespace Dcp.Server.Admin;
 internal static class StatementList
 {
     /// <summary>
-    /// The statement with the highest total comes first. The last line, without a database, has those that are not
-    /// listed.
+    /// The statement with most time in the database comes first. By the total it would be BEGIN, which only waits for
+    /// the others. The last line, without a database, has those that are not listed.
     /// </summary>
     internal static async Task<IReadOnlyList<StatementLine>> ReadAsync(SessionHost host)
     {
@@ -23,6 +23,7 @@ internal static class StatementList
                     Figures = Sum(same.Select(one => one.Figures)),
                 })
                 .OrderBy(line => line.Database is null)
+                .ThenByDescending(line => line.InDatabase)
                 .ThenByDescending(line => line.Total),
         ];
     }

@@ -5,6 +5,7 @@ using Dcp.Server.Admin;
 using Dcp.Server.Cluster;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Table;
+using Dcp.Server.Diagnosis;
 using Dcp.Server.Frontends;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
@@ -118,10 +119,12 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         if (hasCluster && config.ClusterSize > 0)
             _cluster = new ClusterService(this, off);
         WantedDatabases wanted = new(pools);
+        Diagnoses = new Diagnoses(Host);
         _cares =
         [
             ("statistics", _console.Care),
             ("pools", pools.Care),
+            ("diagnoses", Diagnoses.Care),
             ("databases that are to be dropped", wanted.Care),
             ("frontends", Frontends.Care),
             ("memory", LookAfterMemory),
@@ -133,6 +136,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     public SessionHost Host { get; }
 
     public FrontendSet Frontends { get; }
+
+    public Diagnoses Diagnoses { get; }
 
     public string Version => Product.Version;
 

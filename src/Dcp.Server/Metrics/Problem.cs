@@ -10,7 +10,11 @@ internal sealed record Problem(
     DateTimeOffset Since,
     DateTimeOffset? Until,
     long Count
-);
+)
+{
+    /// <summary>The end of <see cref="Text"/> that says what to do; null if the text has no such part.</summary>
+    internal string? Advice { get; init; }
+}
 
 internal enum ProblemKind
 {
@@ -43,4 +47,25 @@ internal enum ProblemKind
 
     /// <summary>A server that counted as clean had state of a client.</summary>
     Audit,
+
+    /// <summary>Logins fail: those of clients, those of dcp to the database, or auth_query.</summary>
+    Login,
+
+    /// <summary>Clients wait for a server, and the database is not known to be the reason.</summary>
+    Pool,
+
+    /// <summary>Clients wait for a server, and the servers in use work in the database.</summary>
+    Busy,
+
+    /// <summary>A client is idle in a transaction.</summary>
+    Transaction,
+
+    /// <summary>Statements wait for locks.</summary>
+    Lock,
+
+    /// <summary>Clients wait for a server, because others keep theirs between transactions.</summary>
+    Pinned,
+
+    /// <summary>Clients give up while they wait.</summary>
+    Overload,
 }

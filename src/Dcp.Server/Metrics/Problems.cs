@@ -53,21 +53,27 @@ internal sealed class Problems(TimeProvider clock)
 
     /// <summary>Notes an occurrence of a problem.</summary>
     /// <param name="subject">The address, name or file that has the problem.</param>
+    /// <param name="advice">Sentences that follow the text and say what to do.</param>
     /// <returns>True if the problem is new and should be logged.</returns>
-    internal bool Add(ProblemKind kind, string subject, string text, int count = 1)
+    internal bool Add(ProblemKind kind, string subject, string text, int count = 1, string? advice = null)
     {
+        if (advice is not null)
+            text = $"{text} {advice}";
         lock (_gate)
         {
             _counts[(int)kind] += count;
             if (_all.TryGetValue((kind, subject), out var known) && known.Until is null)
             {
-                _all[(kind, subject)] = known with { Text = text, Count = known.Count + count };
+                _all[(kind, subject)] = known with { Text = text, Advice = advice, Count = known.Count + count };
                 return false;
             }
 
             if (known is null && _all.Count >= Most)
                 MakeRoom();
-            _all[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count);
+            _all[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count)
+            {
+                Advice = advice,
+            };
             return true;
         }
     }

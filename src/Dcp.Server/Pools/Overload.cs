@@ -11,9 +11,14 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
     /// <summary>Clients have given up lately, and others are waiting now.</summary>
     internal bool IsAcute => waiting is { Order: not null, Count: > 0 };
 
-    /// <summary>Notes that a client has given up the request that it made at <paramref name="since"/>.</summary>
-    internal void GaveUp(long since, long now)
+    /// <summary>The requests that were given up so far, or refused after queue_timeout.</summary>
+    internal GivenUp GivenUp { get; private set; }
+
+    /// <summary>Notes that a client has given up its last request.</summary>
+    internal void GaveUp(Waiter gone, long now)
     {
+        var since = gone.Since;
+        GivenUp = new GivenUp(GivenUp.Count + 1, GivenUp.Waited + now - since, gone.Application);
         _patience.GaveUp(now - since, now);
         if (waiting.Order is not null || !_patience.IsExhausted(now))
             return;
@@ -42,3 +47,8 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
         waiting.Order = null;
     }
 }
+
+/// <summary>The total of the requests that clients have given up.</summary>
+/// <param name="Waited">The sum of their waits, in ticks of the clock.</param>
+/// <param name="Application">The application of the last one.</param>
+internal readonly record struct GivenUp(long Count, long Waited, string? Application);

@@ -6,6 +6,9 @@ namespace Dcp.Server.Pools;
 /// <summary>Figures of a pool for its regular work and its reports. Any thread.</summary>
 internal static class PoolFigures
 {
+    /// <summary><c>database/user</c>, the subject of the pool's problems.</summary>
+    internal static string Name(this Pool pool) => $"{pool.Database.Name}/{pool.User.Name}";
+
     /// <summary>The latencies of one kind, over all reactors.</summary>
     internal static LatencyFigures LatenciesOf(this Pool pool, LatencyKind kind)
     {

@@ -46,7 +46,7 @@ internal static class WaitEnd
         if (waiter.Kind != ServerKind.Shared || pool.Database.IsPaused || pool.Set.AllPaused)
             return;
         var now = waiter.Reactor.Now;
-        pool.UnderLock(state => state.Overload.GaveUp(waiter.Since, now));
+        pool.UnderLock(state => state.Overload.GaveUp(waiter, now));
     }
 
     /// <summary>

@@ -75,6 +75,8 @@ internal sealed partial class ClientSession
             BackendMessages.WriteErrorResponse(Connection, error);
         _isTold = ToClient.MayInsert;
         Host.Log.ClientError(LogName, error.Message);
+        if (State == ClientState.Login && Pool is null)
+            Host.Pools.FailedLogins.OfClient(LogName, error);
         return false;
     }
 

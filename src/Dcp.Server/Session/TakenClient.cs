@@ -87,7 +87,7 @@ internal sealed record TakenClient
         if (Secret is not null)
             database.Learn(User, UserSecret.Parse(Secret));
         // The other process had reached the database.
-        database.Outage.Over(host.Pools);
+        database.Outage.Over(host.Pools, database);
         if (Address is not null && !Address.Equals(connection.RemoteEndPoint))
             connection.SpeaksFor(Address);
         var session = host.Adopt(connection, Age);

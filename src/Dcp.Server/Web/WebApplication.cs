@@ -48,7 +48,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _status = new StatusWriter(control, clock);
         _feed = new LiveFeed(_status, control.Host.Log, clock);
         _history = new History(control, clock);
-        _clients = new PoolClients(control.Host);
+        _clients = new PoolClients(control.Host, control.Diagnoses);
         _statements = new StatementsWriter(control.Host);
         _stateCauses = new StateCausesWriter(control.Host, clock);
         _facts = new FactsWriter(control);

@@ -33,10 +33,14 @@ internal sealed class TopReach(IReadOnlyList<TopRow> targets, IReadOnlyList<TopR
                 .OrderBy(kind => kind.Key, StringComparer.Ordinal)
                 .Select(kind =>
                 {
-                    var reached = kind.Count(owner => !lost.Contains(owner));
+                    var others = kind.Except(lost).ToList();
+                    var untried = others.Count(owner => owner.All(IsUntried));
                     return new TopCell(
-                        $"{kind.Key}s {reached} of {kind.Count()} reachable   ",
-                        reached < kind.Count() ? TopShade.Bad : TopShade.Plain
+                        untried == kind.Count()
+                            ? $"{kind.Key}s not tried yet   "
+                            : $"{kind.Key}s {others.Count - untried} of {kind.Count()} reachable"
+                                + (untried > 0 ? $", {untried} not tried yet   " : "   "),
+                        others.Count < kind.Count() ? TopShade.Bad : TopShade.Plain
                     );
                 }),
         ];
@@ -64,6 +68,12 @@ internal sealed class TopReach(IReadOnlyList<TopRow> targets, IReadOnlyList<TopR
                 ),
             ];
     }
+
+    /// <summary>The host has no check, and no client has needed it.</summary>
+    internal static bool IsUntried(TopRow target) =>
+        target.Text("status") == "no check"
+        && target.Text("total_connections") == "0"
+        && target.Number("connections") == 0;
 
     internal static bool IsDown(TopRow target) =>
         target.Text("status") is var status

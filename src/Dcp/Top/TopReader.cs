@@ -26,6 +26,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
         "TARGETS",
         "NODES",
         "PROBLEMS",
+        "HOLDERS",
         "HISTOGRAMS",
         "STATEMENTS",
         "STATE_COSTS",

@@ -8,8 +8,7 @@ namespace Dcp.Top;
 internal sealed class TopScreen(TopReading? before, TopReading now, double seconds)
 {
     private const string Console = "pgbouncer";
-    private const int MostProblems = 3;
-    private const int MostWrappedLines = 5;
+    private const int MostHolders = 8;
     private const int MostStatements = 8;
 
     private readonly IReadOnlyDictionary<(string, string, string), TopLatencies> _latencies = TopLatencies.Between(
@@ -39,12 +38,14 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             state,
             isOld ? $" {clock}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {clock}",
         ];
+        var cleaning = pools.Sum(pool => pool.Number("sv_tested"));
         TopCell[] connections =
         [
             $"clients {TopNumbers.Count(pools.Sum(pool => pool.Number("cl_active")))} active ",
             new($"{TopNumbers.Count(waiting)} waiting", waiting > 0 ? TopShade.Warning : TopShade.Plain),
             $"   servers {TopNumbers.Count(pools.Sum(pool => pool.Number("sv_active")))} active "
-                + $"{TopNumbers.Count(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle",
+                + $"{TopNumbers.Count(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
+                + (cleaning > 0 ? $" {TopNumbers.Count(cleaning)} cleaning" : ""),
         ];
         var rates =
             $"{Rate("xact_count")} tx/s  {Rate("query_count")} queries/s   in "
@@ -59,23 +60,9 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             yield return [rates];
         }
 
-        // Expensive session state comes last, so that it does not hide an outage.
-        var problems = now["PROBLEMS"]
-            .Where(problem => problem.Text("until").Length == 0)
-            .OrderBy(IsAboutState)
-            .ToList();
-        foreach (var line in new TopReach(now["TARGETS"], problems).Lines())
+        TopProblems problems = new(now["PROBLEMS"]);
+        foreach (var line in new TopReach(now["TARGETS"], problems.Present).Lines().Concat(problems.Lines(width)))
             yield return line;
-        foreach (var problem in problems.Take(MostProblems))
-        {
-            // Its advice is at the end of a long text. Only the first one is wrapped, to leave room for the tables.
-            var text = Name(problem.Text("text"));
-            foreach (var line in problem == problems.Find(IsAboutState) ? Wrap(text, width) : [text])
-                yield return [new(line, IsAboutState(problem) ? TopShade.Warning : TopShade.Bad)];
-        }
-
-        if (problems.Count > MostProblems)
-            yield return [new($"{problems.Count - MostProblems} more: SHOW PROBLEMS", TopShade.Bad)];
     }
 
     /// <summary>The tables, which may be longer than the screen.</summary>
@@ -84,6 +71,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
         new[]
         {
             PoolTable(order),
+            HolderTable(),
             LatencyTable(),
             _stateCosts.PoolTable(),
             _stateCosts.CauseTable(),
@@ -95,23 +83,6 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             .Select(table => table.Lines(width, filter).ToList())
             .Where(lines => lines.Count > 0)
             .SelectMany(lines => lines.Prepend([]));
-
-    private static bool IsAboutState(TopRow problem) => problem.Text("kind") == "state";
-
-    /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
-    private static IEnumerable<string> Wrap(string text, int width)
-    {
-        for (var lines = 1; lines < MostWrappedLines && text.Length > width; lines++)
-        {
-            var end = text.LastIndexOf(' ', Math.Max(0, width));
-            if (end <= 0)
-                break;
-            yield return text[..end];
-            text = text[(end + 1)..];
-        }
-
-        yield return text;
-    }
 
     private IEnumerable<TopRow> Pools() => now["POOLS"].Where(pool => pool.Text("database") != Console);
 
@@ -128,6 +99,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             ">SIZE",
             ">TX/S",
             new(">QUERIES/S", 1),
+            new(">CLEANING", 2),
             new(">LOGIN", 2),
             new("MODE", 3)
         );
@@ -153,8 +125,52 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
                 pool.Has("pool_size") ? TopNumbers.Count(pool.Number("pool_size")) : "",
                 PerSecond(Done(pool, "total")),
                 PerSecond(Done(pool, "server")),
+                TopNumbers.Count(pool.Number("sv_tested")),
                 TopNumbers.Count(pool.Number("sv_login")),
                 pool.Text("pool_mode")
+            );
+        }
+
+        return table;
+    }
+
+    /// <summary>The clients that have done the same with their server for a second or more.</summary>
+    private TopTable HolderTable()
+    {
+        TopTable table = new(
+            "HOLDS A SERVER",
+            new(">CLIENT", 2),
+            new("POOL", 3),
+            new(">PID", 1),
+            "STATE",
+            ">FOR",
+            "STATEMENT"
+        );
+        var waiting = Pools()
+            .Where(pool => pool.Number("cl_waiting") > 0)
+            .Select(pool => (pool.Text("database"), pool.Text("user")))
+            .ToHashSet();
+
+        // In session pooling all clients keep their server, which only matters if others wait.
+        var holders = now["HOLDERS"]
+            .Where(row => row.Number("state_ms") >= 1000)
+            .Where(row =>
+                row.Text("state") != "keeps its server" || waiting.Contains((row.Text("database"), row.Text("user")))
+            );
+        foreach (var row in holders.OrderBy(row => row.Has("blocked_by")).Take(MostHolders))
+        {
+            var state =
+                row.Has("blocked_by") ? $"blocked by {row.Text("blocked_by")}"
+                : row.Text("state") == "keeps its server" ? row.Text("pinned")
+                : row.Text("state");
+            table.Add(
+                Name(row.Text("application_name") is { Length: > 0 } name ? name : row.Text("addr")),
+                row.Text("id"),
+                Name($"{row.Text("database")}/{row.Text("user")}"),
+                row.Text("server_pid"),
+                new(Name(state), state == "running" ? TopShade.Plain : TopShade.Warning),
+                TopNumbers.Time(row.Number("state_ms") * 1e3),
+                Name(row.Text("statement"))
             );
         }
 
@@ -197,7 +213,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
         return table;
     }
 
-    /// <summary>The statements that took most time in the last hour.</summary>
+    /// <summary>The statements that took most time in the database in the last hour.</summary>
     private TopTable StatementTable()
     {
         TopTable table = new(
@@ -211,13 +227,13 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             new(">ERRORS", 4),
             "STATEMENT"
         );
-        var total = now["STATEMENTS"].Sum(row => row.Number("total_ms"));
+        var total = now["STATEMENTS"].Sum(row => row.Number("database_ms"));
         foreach (var row in now["STATEMENTS"].Where(row => row.Has("database")).Take(MostStatements))
         {
             var own = row.Number("total_ms");
             table.Add(
                 Name($"{row.Text("database")}/{row.Text("user")}"),
-                Percent(own, total),
+                Percent(row.Number("database_ms"), total),
                 TopNumbers.Count(row.Number("calls")),
                 TopNumbers.Time(row.Number("mean_ms") * 1e3),
                 TopNumbers.Time(row.Number("max_ms") * 1e3),
@@ -304,8 +320,9 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
                 Name($"{row.Text("owner")}/{row.Text("name")}"),
                 Name(row.Text("address")),
                 new(
-                    status,
-                    status is "UP" or "no check" ? TopShade.Good
+                    TopReach.IsUntried(row) ? "not tried yet" : status,
+                    TopReach.IsUntried(row) ? TopShade.Faint
+                        : status is "UP" or "no check" ? TopShade.Good
                         : status.StartsWith("DOWN", StringComparison.Ordinal) ? TopShade.Bad
                         : TopShade.Warning
                 ),

@@ -246,7 +246,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await Page.EvaluateExpressionAsync("document.querySelector('#pools .link').click()");
         await WaitAsync(
             "[...document.querySelectorAll('#clients tbody tr')].map(row => row.cells[1].textContent).join() "
-                + "=== 'in a transaction,waits for a server'"
+                + "=== 'idle in transaction,waits for a server'"
         );
         await ShotAsync("clients");
 

@@ -29,7 +29,7 @@ public sealed class TopScreenTests
         );
 
         Assert.Contains(
-            "app   u           4        3     2.5s       2     1    10    50        100      0  transaction",
+            "app   u           4        3     2.5s       2     1    10    50        100         0      0  transaction",
             screen,
             StringComparison.Ordinal
         );
@@ -66,8 +66,8 @@ public sealed class TopScreenTests
             Reading(
                 (
                     "STATEMENTS",
-                    "database,user,calls,total_ms,mean_ms,max_ms,wait_ms,send_ms,errors,statement",
-                    [$"shop,anna,1200,6000,5,900,3000,0,2,{text}", "shop,anna,10,2000,200,201,0,0,0,select ?"]
+                    "database,user,calls,total_ms,mean_ms,max_ms,wait_ms,send_ms,errors,database_ms,statement",
+                    [$"shop,anna,1200,6000,5,900,3000,0,2,3000,{text}", "shop,anna,10,2000,200,201,0,0,0,2000,select ?"]
                 )
             ),
             0
@@ -75,9 +75,9 @@ public sealed class TopScreenTests
         var narrow = Text(screen, 80);
 
         Assert.Matches(@"\nLAST HOUR +TIME +CALLS +MEAN +LONGEST +WAITING +SENDING +ERRORS +STATEMENT\n", Text(screen));
-        Assert.Matches(@"\nshop/anna +75% +1,200 +5\.0ms +900ms +50% +0% +2 +select x+", Text(screen));
-        Assert.Matches(@"\nshop/anna +75% .* +select x+…\n", narrow);
-        Assert.Matches(@"\nshop/anna +25% .* +select \?\n", narrow);
+        Assert.Matches(@"\nshop/anna +60% +1,200 +5\.0ms +900ms +50% +0% +2 +select x+", Text(screen));
+        Assert.Matches(@"\nshop/anna +60% .* +select x+…\n", narrow);
+        Assert.Matches(@"\nshop/anna +40% .* +select \?\n", narrow);
         Assert.All(narrow.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
     }
 
@@ -123,9 +123,58 @@ public sealed class TopScreenTests
         );
 
     [Fact]
+    public void A_client_that_holds_its_server_for_long_is_listed_below_the_problems()
+    {
+        var screen = Text(
+            new TopScreen(
+                null,
+                Reading(
+                    (
+                        "HOLDERS",
+                        "database,user,id,application_name,state,state_ms,server_pid,statement",
+                        [
+                            "app,u,7,nightly-job,idle in transaction,15000,41,update t",
+                            "app,u,8,session,keeps its server,9000,42,",
+                            "app,u,9,quick,running,3,43,",
+                        ]
+                    ),
+                    ("PROBLEMS", "kind,until,text", ["state,,costly", "lock,,nightly-job holds a lock"])
+                ),
+                0
+            )
+        );
+
+        Assert.Contains("\nnightly-job holds a lock\ncostly\n", screen, StringComparison.Ordinal);
+        Assert.Matches(
+            @"\nHOLDS A SERVER .*\nnightly-job +7 +app/u +41 +idle in transaction +15s +update t\n$",
+            screen
+        );
+    }
+
+    [Fact]
+    public void A_database_that_no_client_has_used_does_not_count_as_reachable() =>
+        Assert.Contains(
+            "\ndatabases 1 of 2 reachable, 1 not tried yet",
+            Text(
+                new TopScreen(
+                    null,
+                    Reading(
+                        (
+                            "TARGETS",
+                            "owner,kind,status,total_connections",
+                            ["a,database,no check,3", "b,database,no check,0"]
+                        )
+                    ),
+                    0
+                )
+            ),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void Of_one_reading_no_rate_is_known() =>
         Assert.Matches(
-            @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +transaction",
+            @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +0 +transaction",
             Text(new TopScreen(null, Reading(("POOLS", Pools, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])), 0))
         );
 

@@ -123,6 +123,26 @@ public sealed class OutageTests
     }
 
     [Fact]
+    public async Task An_entry_whose_checks_fail_is_not_reachable_because_another_one_with_its_address_is()
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases =
+                    "app = host=10.0.0.1\nother = host=10.0.0.1 check=query check_user=bob check_query=pid inter=1s",
+            }
+        );
+        world.Database.Unanswered = "pid";
+        world.AdvanceSeconds(10);
+        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal((1, 0), (world.Log.Count("\"other\" is not reachable"), world.Log.Count("is reachable again")));
+
+        world.Database.Unanswered = null;
+        world.AdvanceSeconds(10);
+        Assert.Equal(1, world.Log.Count("\"other\" is reachable again"));
+    }
+
+    [Fact]
     public async Task Another_address_in_the_file_is_tried_as_if_new()
     {
         await using var world = World.Start();

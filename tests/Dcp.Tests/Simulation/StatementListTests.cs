@@ -35,6 +35,27 @@ public sealed class StatementListTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_statement_that_only_waits_for_a_server_comes_after_the_one_that_works()
+    {
+        await using var world = World.Start(Settings);
+        var (worker, one, two) = (world.Login(), world.Login(), world.Login());
+        worker.Query("sleep 900");
+        world.Run();
+        one.Query("pid");
+        two.Query("pid");
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(
+            [
+                "app alice calls=1 total=900 mean=900 max=900 wait=0 database=900 send=0 rows=0 errors=0: sleep ?",
+                "app alice calls=2 total=1800 mean=900 max=900 wait=1800 database=0 send=0 rows=0 errors=0: pid",
+            ],
+            List(world)
+        );
+        world.AssertClean();
+    }
+
     /// <summary>pgjdbc sends BEGIN and the first statement as one request.</summary>
     [Fact]
     public async Task A_transaction_that_begins_in_the_same_request_does_not_hide_its_first_statement()

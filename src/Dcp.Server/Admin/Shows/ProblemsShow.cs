@@ -4,14 +4,22 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class ProblemsShow()
     : Show(
         "PROBLEMS",
-        "kind = log, listen, dns, database, files, hosts, config, password, state or audit",
+        "kind = log, listen, dns, database, files, hosts, config, password, state or audit; or a "
+            + "[cause of slowness](troubleshooting.md#why-is-my-application-slow): login, pool, busy, transaction, "
+            + "lock, pinned or overload",
         "subject = the file, address, name, database or pool",
         "since = when it began",
         "until = when it was over; NULL: it lasts",
         "count:q = how often it has happened; of the log, how many lines are lost",
-        "text = what is wrong"
+        "text = what is wrong, and what to do"
     )
 {
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    {
+        await call.Control.Diagnoses.WatchAsync();
+        return Rows(call);
+    }
+
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
         call.Host.Log.Problems.All.Select(problem =>
             new[]

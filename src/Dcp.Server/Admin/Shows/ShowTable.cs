@@ -36,6 +36,7 @@ internal static class ShowTable
         new MemShow(),
         new StateShow(),
         new ProblemsShow(),
+        new HoldersShow(),
         new DnsHostsShow(),
         new DnsZonesShow(),
         new StatsShow(),

@@ -108,7 +108,7 @@ internal static class DatabaseTargets
     private static void Changed(PoolSet pools, Database database, Member member)
     {
         if (member is { Machine: not null, IsUp: true })
-            database.Outage.Over(pools);
+            database.Outage.Over(pools, database);
         else if (database.Targets is { } targets && TriedHosts.Describe(targets) is { } hosts)
             database.Outage.Seen(pools, database, hosts);
         HostCare.Run(database, member);

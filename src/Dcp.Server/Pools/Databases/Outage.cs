@@ -11,7 +11,7 @@ namespace Dcp.Server.Pools;
 internal sealed class Outage
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<string> _databases = [];
+    private readonly Dictionary<string, Database> _databases = [];
     private bool _hasAnswered;
     private long? _since;
 
@@ -30,7 +30,7 @@ internal sealed class Outage
         {
             _hasAnswered |= MayHaveAnswered(pools, database);
             _since ??= pools.Reactors[0].Clock.GetTimestamp();
-            _databases.Add(database.Name);
+            _databases[database.Name] = database;
             Hosts = hosts;
         }
 
@@ -38,21 +38,28 @@ internal sealed class Outage
         return error;
     }
 
-    /// <summary>Notes that a host has answered.</summary>
-    internal void Over(PoolSet pools)
+    /// <summary>
+    /// Notes that a host has answered a login or a check of this database. Another entry with the same hosts stays
+    /// unreachable while its own checks fail, because they may use another port or user.
+    /// </summary>
+    internal void Over(PoolSet pools, Database answered)
     {
-        if (_hasAnswered && Hosts is null)
+        if (_hasAnswered && Hosts is null && _databases.Count == 0)
             return;
-        string[] databases;
+        List<string> back = [];
         lock (_gate)
         {
-            databases = [.. _databases];
-            _databases.Clear();
+            foreach (var (name, database) in _databases)
+            {
+                if ((name == answered.Name || !FailsChecks(pools, database)) && _databases.Remove(name))
+                    back.Add(name);
+            }
+
             (_hasAnswered, _since, Hosts) = (true, null, null);
         }
 
-        foreach (var database in databases)
-            pools.Log.DatabaseBack(database);
+        foreach (var name in back)
+            pools.Log.DatabaseBack(name);
     }
 
     /// <summary>New clients get an error instead of waiting.</summary>
@@ -68,6 +75,12 @@ internal sealed class Outage
                 && (!_hasAnswered || (patience > TimeSpan.Zero && clock.GetElapsedTime(since) >= patience));
         }
     }
+
+    private bool FailsChecks(PoolSet pools, Database database) =>
+        ReferenceEquals(database.Outage, this)
+        && database.Targets is { } targets
+        && TriedHosts.Describe(targets) is not null
+        && pools.Catalog.Databases.Contains(database);
 
     /// <summary>
     /// A host may have answered a check, or another node of the cluster whose clients now come here. With several

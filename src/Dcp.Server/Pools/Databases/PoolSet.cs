@@ -35,6 +35,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
 
     internal LoginNotices Notices { get; } = new();
 
+    internal FailedLogins FailedLogins { get; } = new(log.Problems, reactors[0].Clock);
+
     internal ConnectionIds ConnectionIds { get; } = new();
 
     /// <summary>All pools in the order of their creation, so that equal runs handle them in an equal order.</summary>

@@ -23,7 +23,7 @@ internal static class ExpiringLogin
     )
     {
         var user = server.Pool.User.Name;
-        var asked = AskAsync(server, target, refused: null);
+        var asked = AskAsync(server.Pool, target, refused: null);
         var isKept = asked.IsCompleted || server.Pool.Database.Config.PasswordSource.File is not null;
         var answer = await asked;
         if (answer.Password is not { } password)
@@ -40,7 +40,7 @@ internal static class ExpiringLogin
         if (!isKept || !IsOfPassword(failure))
             return failure;
         // It was changed before its time: there may be a new one already.
-        var next = await AskAsync(server, target, refused: password);
+        var next = await AskAsync(server.Pool, target, refused: password);
         return next.Password is { } other && other != password
             ? await logIn(ServerCredentials.FromPassword(user, other))
             : failure;
@@ -50,17 +50,18 @@ internal static class ExpiringLogin
     private static bool IsOfPassword(LoginFailed? failure) =>
         failure is { Refused: true, Error.SqlState: SqlState.InvalidPassword or SqlState.InvalidAuthorization };
 
-    private static Task<PasswordAnswer> AskAsync(ServerConnection server, Target target, string? refused)
+    /// <summary>The present password for a login of this pool.</summary>
+    internal static Task<PasswordAnswer> AskAsync(Pool pool, Target target, string? refused)
     {
-        var entry = server.Pool.Database.Config;
-        var user = server.Pool.User.Name;
+        var entry = pool.Database.Config;
+        var user = pool.User.Name;
         var source = entry.PasswordSource;
         if (source.File is { } file)
             return UserFile.Of(file, user) is { } own
                 ? s_files.RunAsync(() => Read(own))
                 : Task.FromResult(PasswordAnswer.Failed("the user's name cannot be part of a file's name"));
         return CommandWords.Fill(source.Command!, target, entry.DbName, user) is { } words
-            ? server.Pool.Set.Passwords.GetAsync(source, words, $"{server.Pool.Database.Name}/{user}", refused)
+            ? pool.Set.Passwords.GetAsync(source, words, $"{pool.Database.Name}/{user}", refused)
             : Task.FromResult(
                 PasswordAnswer.Failed(
                     "the user's name cannot be part of password_command",
@@ -69,7 +70,8 @@ internal static class ExpiringLogin
             );
     }
 
-    private static PasswordAnswer Read(string file)
+    /// <summary>Reads a password_file. Blocks, so not on a reactor.</summary>
+    internal static PasswordAnswer Read(string file)
     {
         try
         {

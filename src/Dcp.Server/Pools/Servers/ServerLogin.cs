@@ -304,6 +304,21 @@ internal static partial class ServerLogin
             server.Reactor.Post(pool.ForgetFailure);
     }
 
+    /// <summary>Logs and returns the meaning of "wrong password type" if there is no password at all.</summary>
+    private static string? MissingPassword(ServerConnection server, LoginFailure failure)
+    {
+        var pool = server.Pool;
+        if (
+            failure.ServerError is not null
+            || !failure.Message.EndsWith("wrong password type", StringComparison.Ordinal)
+            || pool.Credentials.Secret.Kind != SecretKind.NoPassword
+        )
+            return null;
+        var text = $"No password for user \"{pool.User.Name}\": add it to auth_file.";
+        pool.Set.Log.ServerLoginFailed(server.LogName, text);
+        return text;
+    }
+
     /// <summary>
     /// A server that is starting, stopping or full may accept a login later. Any other refusal is permanent.
     /// </summary>
@@ -323,7 +338,7 @@ internal static partial class ServerLogin
         var detail =
             failure.ServerError?.SqlState == SqlState.InvalidPassword
                 ? "The database said this to dcp, which has another password for this user than the database."
-                : null;
+                : MissingPassword(server, failure);
         return new LoginFailed(new PoolError(failure.SqlState, message, detail), !passing)
         {
             IsOfEncryption =

@@ -139,6 +139,7 @@ internal static class ServerStart
 
         if (failure is null)
             server.Pool.LoggedIn(server);
+        server.Pool.Set.FailedLogins.OfServer(server.Pool, failure);
         return WithOutage(server, failure);
     }
 
@@ -157,7 +158,7 @@ internal static class ServerStart
                 Away = !database.Outage.IsGivenUp(pools),
             };
         if (failure is null or { HasAnswer: true })
-            database.Outage.Over(pools);
+            database.Outage.Over(pools, database);
         return failure;
     }
 

@@ -174,6 +174,8 @@ internal static class AskSecret
         error = reply.Error;
         var answer = SecretAnswer.Of(reply);
         server.LinkedTo = 0;
+        if (server.Connection!.IsAlive)
+            session.Host.Pools.FailedLogins.OfQuery(server.Pool, error?.Message ?? answer.Problem);
         if (error is null && answer.Problem is null && server.IsUsable)
         {
             server.Pool.Return(server);

@@ -164,7 +164,7 @@ export class Histogram extends Plot {
 const spans = [2, 4, 10, 20, 30, 60];
 const pointSeconds = 10;
 
-/** Lines over the last hour: points are [time in ms, value, value …], a line for each value. */
+/** Lines over the last hour: points are [time in ms, value, value …], a line for each value. Null leaves a gap. */
 export class Timeline extends Plot {
   constructor(parent, title, explanation, names, format, least) {
     super(parent, title, explanation);
@@ -172,7 +172,8 @@ export class Timeline extends Plot {
     this.lines = names.map((_, i) => this.picture.appendChild(svg('path', { class: i > 0 ? 'second' : '' })));
   }
 
-  update(points, now) {
+  /** @param note Replaces the figures of the newest point. */
+  update(points, now, note) {
     const age = (now - (points[0]?.[0] ?? now)) / 60000;
     const minutes = spans.find((span) => span >= age) ?? spans.at(-1);
     const most = this.names.map((_, i) => Math.max(0, ...points.map((point) => point[i + 1])));
@@ -182,9 +183,11 @@ export class Timeline extends Plot {
     const place = (point, i) => `${(this.place(point[0]) * 100).toFixed(2)} ${(100 - (point[i + 1] * 50) / half).toFixed(2)}`;
     // A single point is the mean of the time before it, and is drawn as that.
     const drawn = points.length === 1 ? [[points[0][0] - pointSeconds * 1000, ...points[0].slice(1)], ...points] : points;
-    this.lines.forEach((line, i) => line.setAttribute('d', drawn.length > 0 ? `M${drawn.map((point) => place(point, i)).join('L')}` : ''));
+    const step = (point, at, i) => ((drawn[at - 1]?.[i + 1] ?? null) === null ? `M${place(point, i)}h-0.8h0.8` : `L${place(point, i)}`);
+    this.lines.forEach((line, i) => line.setAttribute('d', drawn.map((point, at) => (point[i + 1] === null ? '' : step(point, at, i))).join('')));
     const newest = points[points.length - 1];
-    this.say(newest ? this.names.map((name, i) => `${name}${name && ' '}${this.format(newest[i + 1])} now, peak ${this.format(most[i])}`).join(' · ') : 'No data yet');
+    if (note) this.say(most.at(-1) > newest.at(-1) ? `${note}, peak ${this.format(most.at(-1))}` : note);
+    else this.say(newest ? this.names.map((name, i) => `${name}${name && ' '}${this.format(newest[i + 1])} now, peak ${this.format(most[i])}`).join(' · ') : 'No data yet');
   }
 
   at(share) {

@@ -4,7 +4,15 @@ import { LiveTable, element, number, setText } from './tables.js';
 import { span, wait } from './units.js';
 
 const since = (ms) => (ms < 90000 ? wait(ms) : span(ms / 1000));
-const words = { active: (client) => (client.transaction ? 'in a transaction' : 'keeps its server'), waiting: () => 'waits for a server', idle: () => 'idle' };
+const inState = (client) => client.activityMs ?? client.sinceMs;
+const words = { active: activity, waiting: () => 'waits for a server', idle: () => 'idle' };
+const holdsUp = (client) => client.state === 'waiting' || client.blockedBy !== undefined || (client.activity === 'idle in transaction' && inState(client) >= 2000);
+
+function activity(client) {
+  if (client.blockedBy !== undefined) return `blocked by ${client.blockedBy}`;
+  const word = client.activity ?? 'keeps its server';
+  return word === 'keeps its server' && client.pinned ? `${word}: ${client.pinned}` : word;
+}
 
 export class ClientList {
   constructor(parent) {
@@ -17,11 +25,12 @@ export class ClientList {
     parent.append(this.box);
     this.table = new LiveTable(this.box, 'Clients of the pool', [
       { title: 'application', head: true, text: (c) => c.application || '(no name)' },
-      { title: 'state', broad: true, text: (c) => words[c.state](c), className: (c) => (c.state === 'waiting' ? 'warn' : '') },
-      { title: 'for', number: true, text: (c) => since(c.sinceMs), sort: (c) => c.sinceMs },
+      { title: 'state', broad: true, text: (c) => words[c.state](c), className: (c) => (holdsUp(c) ? 'warn' : '') },
+      { title: 'for', number: true, text: (c) => since(inState(c)), sort: inState },
       { title: 'server process', number: true, text: (c) => c.server ?? '' },
       { title: 'address', broad: true, text: (c) => c.address },
       { title: 'connected for', number: true, text: (c) => since(c.connectedMs), sort: (c) => c.connectedMs },
+      { title: 'statement', wide: true, mayBeMissing: true, text: (c) => c.statement ?? '' },
     ], (c) => `${c.id}`, 'No client is connected.');
     this.table.update([]);
   }

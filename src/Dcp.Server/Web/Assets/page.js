@@ -6,7 +6,7 @@ import { actions, forgetQuestion, post, useIdentity } from './actions.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
 import { ProblemList, knowledgeOf, problemsOf } from './problems.js';
-import { reachOf } from './reach.js';
+import { isTried, reachOf } from './reach.js';
 import { drawStatements, statementTable } from './statements.js';
 import { bytes, span, wait } from './units.js';
 
@@ -45,7 +45,8 @@ function build() {
       { title: 'clients active', number: true, text: (p) => number(p.active), sort: (p) => p.active },
       { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
       { title: 'longest wait', number: true, text: (p) => wait(p.maxWaitMs), sort: (p) => p.maxWaitMs, className: (p) => (p.maxWaitMs > 1000 ? 'bad' : '') },
-      { title: 'servers active', number: true, text: (p) => p.servers.active + p.servers.tested + p.servers.canceled },
+      { title: 'servers active', number: true, text: (p) => p.servers.active + p.servers.canceled },
+      { title: 'cleaning', number: true, text: (p) => p.servers.tested },
       { title: 'idle', number: true, text: (p) => p.servers.idle + p.servers.used },
       { title: 'login', number: true, text: (p) => p.servers.login },
       { title: 'size', number: true, text: (p) => p.size || '∞' },
@@ -73,7 +74,7 @@ function build() {
     targets: new LiveTable($('targets'), 'Targets of frontends and databases, with their checks', [
       { title: 'target', head: true, text: (t) => `${t.owner}/${t.name}`, className: (t) => (t.owner.length + t.name.length < 28 ? 'short' : '') },
       { title: 'address', broad: true, text: (t) => t.address ?? 'not resolved' },
-      { title: 'status', text: (t) => t.status.replaceAll(' ', '\u00a0'), className: statusClass },
+      { title: 'status', text: (t) => (isTried(t) ? t.status.replaceAll(' ', '\u00a0') : 'not tried yet'), className: statusClass },
       { title: 'since', number: true, text: (t) => span(t.sinceSeconds), sort: (t) => t.sinceSeconds },
       { title: 'role', mayBeMissing: true, text: (t) => t.role ?? '' },
       { title: 'lag', number: true, mayBeMissing: true, text: (t) => (t.lagSeconds === undefined ? '' : wait(t.lagSeconds * 1000)), sort: (t) => t.lagSeconds ?? -1, className: (t) => (t.late ? 'bad' : '') },
@@ -238,16 +239,32 @@ const hour = [
   ['Refused or disconnected', 'Clients that dcp refused, or disconnected with an error, in ten seconds', ['refused'], [''], count, 2],
 ].map(([title, text, columns, names, format, least]) => ({ columns, chart: new Timeline($('hour'), title, text, names, format, least) }));
 
-async function drawHour() {
+let recorded = [];
+
+/** Without a finished transaction there is no latency. In a stall, the oldest request shows what it is at least. */
+function withLatency(point) {
+  if (point.p99 > 0 || point.transactions > 0) return point;
+  const least = point.unfinished >= 1 ? point.unfinished : null;
+  return { ...point, p50: least, p99: least, note: least ? `nothing finished for ${duration(least)}` : 'no transactions' };
+}
+
+async function readHour() {
   if ($('live').hidden) return;
   try {
     const { columns, points } = await (await fetch('api/history')).json();
-    for (const { columns: wanted, chart } of hour) {
-      const places = ['at', ...wanted].map((name) => columns.indexOf(name));
-      chart.update(points.map((point) => places.map((place) => point[place])), last()?.now ?? Date.now());
-    }
+    recorded = points.map((point) => withLatency(Object.fromEntries(columns.map((name, i) => [name, point[i]]))));
+    drawHour(last());
   } catch {
     // The stream of states reports it if dcp does not respond.
+  }
+}
+
+/** Charts of figures that the summary has too end with the same value. */
+function drawHour(state) {
+  const present = { at: state.now, clients: state.clients, waiting: state.pools.reduce((sum, pool) => sum + pool.waiting, 0) };
+  for (const { columns, chart } of hour) {
+    const points = columns[0] in present ? [...recorded, present] : recorded;
+    chart.update(points.map((point) => ['at', ...columns].map((name) => point[name])), state.now, columns[0] === 'p50' ? recorded.at(-1)?.note : null);
   }
 }
 
@@ -263,7 +280,10 @@ function updateChoices(state) {
 
 // Problems, links to the sections, and the age of the figures ---------------------------------------------------------
 
-const problems = new ProblemList($('problems'), (table, key) => tables[table].show(key));
+const problems = new ProblemList($('problems'), (table, key) => {
+  if (table === 'clients') clients.open(last().pools.find((pool) => pool.rowKey === key));
+  else tables[table].show(key);
+});
 const contents = new Map();
 
 /** A link to a section, with its number of rows. */
@@ -339,8 +359,10 @@ function show(state) {
   figure('waiting', number(waiting), waiting > 0 ? 'warn' : '');
   for (const [kind, title] of [['database', 'databases'], ['frontend', 'frontends']]) {
     const owners = reach.filter((owner) => owner.kind === kind);
-    const reached = owners.filter((owner) => !owner.why).length;
-    if (owners.length > 0 || summary.has(title)) figure(title, `${reached} of ${owners.length} reachable`, reached < owners.length ? 'bad' : '', true);
+    const lost = owners.filter((owner) => owner.why).length;
+    const untried = owners.filter((owner) => !owner.why && !owner.isTried).length;
+    const reached = untried === owners.length ? 'not tried yet' : `${owners.length - lost - untried} of ${owners.length} reachable`;
+    if (owners.length > 0 || summary.has(title)) figure(title, reached, lost > 0 ? 'bad' : '', true, untried > 0 && untried < owners.length ? `${untried} not tried yet` : '');
   }
   figure('servers in use', number(sum((pool) => pool.servers.active + pool.servers.tested)));
   figure('servers idle', number(sum((pool) => pool.servers.idle + pool.servers.used)));
@@ -349,8 +371,8 @@ function show(state) {
   figure('memory', bytes(state.memory));
   figure('up for', span((state.now - state.started) / 1000));
   for (const name of ['pools', 'frontends', 'targets', 'closes']) tables[name].update(state[name]);
-  contentsEntry('hour', 'The last hour');
   contentsEntry('pools', 'Pools', state.pools.length);
+  contentsEntry('hour', 'The last hour');
   contentsEntry('latency', 'Latency');
   contentsEntry('statements', 'Statements');
   showCosts(state);
@@ -363,9 +385,10 @@ function show(state) {
   clients.renew();
   updateChoices(state);
   drawLatency(state);
+  drawHour(state);
   globalActions(state);
   if (isFirst) {
-    drawHour();
+    readHour();
     drawFacts();
     drawCauses(tables.causes);
     drawStatements(tables.statements, $('statements-hint'));
@@ -499,7 +522,7 @@ $('copy').onclick = async () => {
 };
 $('latency-pool').onchange = () => drawLatency(last());
 setInterval(lookAtAge, 1000);
-setInterval(drawHour, 10000);
+setInterval(readHour, 10000);
 setInterval(() => $('live').hidden || drawStatements(tables.statements, $('statements-hint')), 10000);
 setInterval(() => $('live').hidden || drawCauses(tables.causes), 5000);
 setInterval(drawFacts, 3000);

@@ -7,6 +7,9 @@ const mostShown = 8;
 const longWaitMs = 1000;
 const nearlyFull = 0.9;
 
+/** Kinds of diagnoses whose text includes the pool's queue. */
+const tellsOfQueue = new Set(['pool', 'busy', 'transaction', 'lock', 'pinned']);
+
 const bad = (text, at) => ({ grave: true, text, at });
 const warn = (text, at) => ({ grave: false, text, at });
 const some = (count, one, many) => `${number(count)} ${count === 1 ? one : many}`;
@@ -29,7 +32,8 @@ function ofPools(state) {
   for (const pool of state.pools) {
     const name = `Pool ${pool.database}/${pool.user}`;
     const at = ['pools', pool.rowKey];
-    if (pool.maxWaitMs > longWaitMs) found.push(bad(`${name}: ${some(pool.waiting, 'client waits', 'clients wait')} for a server, the first for ${wait(pool.maxWaitMs)}`, at));
+    const isExplained = state.diagnoses.some((one) => one.subject === `${pool.database}/${pool.user}` && tellsOfQueue.has(one.kind));
+    if (pool.maxWaitMs > longWaitMs && !isExplained) found.push(bad(`${name}: ${some(pool.waiting, 'client waits', 'clients wait')} for a server, the first for ${wait(pool.maxWaitMs)}`, at));
     if (pool.state !== 'active' && state.state !== 'paused') found.push(warn(`${name} is ${pool.state}`, at));
   }
   return found;
@@ -108,8 +112,15 @@ function ofCluster(cluster) {
 function ofHost(state) {
   const hasLine = (text) => state.reach.some((owner) => owner.kind === 'database' && owner.why && text.startsWith(`database "${owner.name}" is not reachable`));
   return state.problems.filter((text) => !hasLine(text)).map((text) => {
-    const pool = state.pools.find((other) => text.startsWith(`${other.database}/${other.user}: session state is expensive`));
-    return pool ? warn(text, ['costs', pool.rowKey]) : bad(text);
+    const diagnosis = state.diagnoses.find((one) => one.text === text);
+    if (!diagnosis) return bad(text);
+    const { kind, subject, advice } = diagnosis;
+    const pool = state.pools.find((other) => subject === `${other.database}/${other.user}`);
+    const grave = kind === 'login' || kind === 'lock' || kind === 'overload' || (kind !== 'state' && pool?.maxWaitMs > longWaitMs);
+    const at = pool && [kind === 'state' ? 'costs' : kind === 'login' ? 'pools' : 'clients', pool.rowKey];
+    // The first sentence or clause after the subject is the answer. The rest is its evidence.
+    const [, head, evidence] = text.slice(0, -advice.length - 1).match(/^(.*?: .*?(?:[.:](?= )|$))(.*)$/s) ?? [null, text, ''];
+    return { grave, text: head, evidence, advice, at };
   });
 }
 
@@ -122,7 +133,7 @@ export function problemsOf(state, before) {
 /** Meaning of an empty list: without checks or clients, dcp knows nothing about the databases. */
 export function knowledgeOf(state, before) {
   if (state.targets.some((target) => target.check)) return { isGood: true, text: 'No problems.' };
-  const unchecked = state.targets.length > 0 ? 'no host has a health check. Add check=tcp to the database.' : 'no host has been used yet.';
+  const unchecked = state.targets.length > 0 ? 'no host has a health check. Add check=pgsql to the database.' : 'no host has been used yet.';
   const works = state.pools.some((pool) => grown(pool, before?.pools.find((other) => other.rowKey === pool.rowKey), 'transactions') > 0);
   return works
     ? { isGood: true, text: `No problems seen by clients, but ${unchecked}` }
@@ -160,12 +171,12 @@ export class ProblemList {
     const shown = problems.slice(0, this.isOpen ? problems.length : mostShown);
     while (this.list.children.length > shown.length) this.list.lastChild.remove();
     shown.forEach((problem, i) => {
-      const item = this.list.children[i] ?? this.list.appendChild(element('li', {}, element('button', { type: 'button' })));
+      const item = this.list.children[i] ?? this.list.appendChild(element('li', {}, element('button', { type: 'button' }, element('b'), element('span'), element('span', { className: 'advice' }))));
       const button = item.firstChild;
       item.className = problem.grave ? 'bad' : 'warn';
       button.disabled = !problem.at;
       button.onclick = () => this.show(...problem.at);
-      setText(button, problem.text);
+      [problem.text, problem.evidence, problem.advice && ` ${problem.advice}`].forEach((text, part) => setText(button.children[part], text));
     });
     this.rest.hidden = problems.length <= mostShown;
     this.rest.setAttribute('aria-expanded', this.isOpen);

@@ -21,7 +21,7 @@ export function statementTable(parent) {
   return new LiveTable(parent, 'Statements that took most time', [
     { title: 'statement', head: true, update: showText, sort: (s) => s.statement },
     { title: 'pool', broad: true, text: (s) => `${s.database}/${s.user}` },
-    { title: 'share of time', number: true, text: (s) => share(s.totalMs, s.allMs), sort: (s) => s.totalMs },
+    { title: 'database time', number: true, text: (s) => share(s.databaseMs, s.allMs), sort: (s) => s.databaseMs },
     { title: 'calls', number: true, text: (s) => number(s.calls), sort: (s) => s.calls },
     { title: 'mean', number: true, text: (s) => time(s.meanMs), sort: (s) => s.meanMs },
     { title: 'longest', number: true, text: (s) => time(s.maxMs), sort: (s) => s.maxMs },
@@ -29,7 +29,7 @@ export function statementTable(parent) {
     { title: 'sending', number: true, text: (s) => share(s.sendMs, s.totalMs), sort: (s) => s.sendMs / s.totalMs },
     { title: 'rows', number: true, text: (s) => number(s.rows), sort: (s) => s.rows },
     { title: 'errors', number: true, text: (s) => number(s.errors), sort: (s) => s.errors, className: (s) => (s.errors > 0 ? 'warn' : '') },
-  ], (s) => `${s.database}\n${s.user}\n${s.statement}`, 'None in the last hour.', 10);
+  ], (s) => `${s.database}\n${s.user}\n${s.statement}`, 'None in the last hour.', innerWidth < 600 ? 3 : 10);
 }
 
 /** Requests the list, and writes a line about it. */
@@ -37,12 +37,12 @@ export async function drawStatements(table, hint) {
   try {
     const response = await fetch('api/statements');
     if (!response.ok) return;
-    const { on, totalMs, statements } = await response.json();
+    const { on, databaseMs, statements } = await response.json();
     setText(hint, on
-      ? 'Those that took most time in the last hour, without their values. Waiting is for a server; sending is until the client has read the answer.'
+      ? 'Those that took most time in the database in the last hour, without their values. Waiting is for a server; sending is until the client has read the answer.'
       : 'dcp does not list statements. With track_statements = 1 it shows here which ones take most time.');
     table.box.hidden = !on && statements.length === 0;
-    table.update(statements.map((statement) => ({ ...statement, allMs: totalMs })));
+    table.update(statements.map((statement) => ({ ...statement, allMs: databaseMs })));
   } catch {
     // The stream of states reports it if dcp does not respond.
   }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
+using Dcp.Server.Diagnosis;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 
@@ -60,7 +61,8 @@ internal sealed class History : IDisposable
                     Math.Max(0, now.Transactions - _before.Transactions) / seconds,
                     Math.Max(0, now.Refused - _before.Refused),
                     latencies.Quantile(0.5),
-                    latencies.Quantile(0.99)
+                    latencies.Quantile(0.99),
+                    OldestUnfinished()
                 )
             );
             _before = now;
@@ -73,7 +75,9 @@ internal sealed class History : IDisposable
     private void Write(Utf8JsonWriter json)
     {
         json.WriteStartArray("columns");
-        foreach (var name in (string[])["at", "clients", "waiting", "transactions", "refused", "p50", "p99"])
+        foreach (
+            var name in (string[])["at", "clients", "waiting", "transactions", "refused", "p50", "p99", "unfinished"]
+        )
             json.WriteStringValue(name);
         json.WriteEndArray();
         json.WriteStartArray("points");
@@ -85,6 +89,13 @@ internal sealed class History : IDisposable
 
         json.WriteEndArray();
     }
+
+    private double OldestUnfinished() =>
+        _control
+            .Host.Pools.All.Select(PoolLoad.Of)
+            .Select(load => (double)Math.Max(load.LongestWait, load.LongestRequest))
+            .DefaultIfEmpty()
+            .Max() / _control.Host.Reactors[0].Clock.TimestampFrequency;
 
     private Totals Count()
     {
@@ -117,6 +128,8 @@ internal sealed class History : IDisposable
     /// <param name="Refused">The clients since the previous point that were refused or disconnected.</param>
     /// <param name="Median">The median duration of transactions as clients see them, in seconds.</param>
     /// <param name="Slow">The duration that 99 % of the transactions did not exceed, in seconds.</param>
+    /// <param name="Unfinished">The age of the oldest request without an answer, in seconds. During a stall no
+    /// transaction ends, and this is the only latency there is.</param>
     private readonly record struct Point(
         DateTimeOffset At,
         int Clients,
@@ -124,7 +137,8 @@ internal sealed class History : IDisposable
         double Transactions,
         long Refused,
         double Median,
-        double Slow
+        double Slow,
+        double Unfinished
     )
     {
         internal void Write(Utf8JsonWriter json)
@@ -137,6 +151,7 @@ internal sealed class History : IDisposable
             json.WriteNumberValue(Refused);
             json.WriteNumberValue(Median);
             json.WriteNumberValue(Slow);
+            json.WriteNumberValue(Math.Round(Unfinished, 3));
             json.WriteEndArray();
         }
     }

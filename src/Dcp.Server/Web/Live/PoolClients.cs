@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dcp.Server.Diagnosis;
 using Dcp.Server.Metrics;
 using Dcp.Server.Session;
 using Microsoft.AspNetCore.Http;
@@ -8,7 +9,7 @@ namespace Dcp.Server.Web.Live;
 /// <summary>
 /// The clients of one pool: first those that have a server, the longest time first, then those that wait. Any thread.
 /// </summary>
-internal sealed class PoolClients(SessionHost host)
+internal sealed class PoolClients(SessionHost host, Diagnoses diagnoses)
 {
     /// <summary>Limit of clients in one answer, which also has their total number.</summary>
     private const int Most = 200;
@@ -20,7 +21,7 @@ internal sealed class PoolClients(SessionHost host)
         var (database, user) = ($"{query["database"]}", $"{query["user"]}");
         var all = await host.CollectAsync(session =>
             session.Pool is { } pool && pool.Database.Name == database && pool.User.Name == user
-                ? PoolClient.Of(session)
+                ? PoolClient.Of(session, diagnoses)
                 : null
         );
         PoolClient[] clients = [.. all.OfType<PoolClient>()];
@@ -30,7 +31,11 @@ internal sealed class PoolClients(SessionHost host)
     private static void Write(Utf8JsonWriter json, PoolClient[] clients)
     {
         json.WriteNumber("total", clients.Length);
-        var first = clients.OrderBy(client => client.State).ThenByDescending(client => client.SinceMs).Take(Most);
+        var first = clients
+            .OrderBy(client => client.State)
+            .ThenBy(client => client.Blocker is not null)
+            .ThenByDescending(client => client.SinceMs)
+            .Take(Most);
         json.WriteObjects("clients", first, (json, client) => client.Write(json));
     }
 
@@ -52,8 +57,17 @@ internal sealed class PoolClients(SessionHost host)
         bool InTransaction
     )
     {
+        private Holder? Holder { get; init; }
+
+        private DatabaseView? View { get; init; }
+
+        private Backend? Backend => Holder is null ? null : View?.Of(Holder);
+
+        /// <summary>The process whose lock the client waits for, if dcp has asked the database.</summary>
+        internal int? Blocker => Backend is { } backend ? View!.BlockerOf(backend) : null;
+
         /// <summary>Reads a client. On the session's reactor.</summary>
-        internal static PoolClient Of(ClientSession session)
+        internal static PoolClient Of(ClientSession session, Diagnoses diagnoses)
         {
             var (reactor, now) = (session.Reactor, session.Reactor.Now);
             var server = session.Lease.Server;
@@ -80,7 +94,11 @@ internal sealed class PoolClients(SessionHost host)
                 session.Parameters["application_name"] ?? "",
                 server?.ProcessId,
                 session.Lease.IsInTransaction
-            );
+            )
+            {
+                Holder = Holder.Of(session),
+                View = server is null ? null : diagnoses.ViewOf(server.Pool),
+            };
         }
 
         internal void Write(Utf8JsonWriter json)
@@ -94,6 +112,14 @@ internal sealed class PoolClients(SessionHost host)
             json.WriteString("application", Application);
             if (Server is { } process)
                 json.WriteNumber("server", process);
+            if (Holder is null)
+                return;
+            json.WriteString("activity", Holder.State);
+            json.WriteNumber("activityMs", Math.Round(Math.Max(0, Holder.For.TotalMilliseconds)));
+            json.WriteString("pinned", Holder.Pins);
+            json.WriteString("statement", Backend?.Statement);
+            if (Blocker is { } blocker)
+                json.WriteNumber("blockedBy", blocker);
         }
     }
 }

@@ -22,6 +22,10 @@ internal sealed class StatementsWriter(SessionHost host)
     {
         json.WriteBoolean("on", host.Settings.TrackStatements);
         json.WriteNumber("totalMs", Milliseconds(lines.Aggregate(TimeSpan.Zero, (sum, line) => sum + line.Total)));
+        json.WriteNumber(
+            "databaseMs",
+            Milliseconds(lines.Aggregate(TimeSpan.Zero, (sum, line) => sum + line.InDatabase))
+        );
         json.WriteObjects("statements", lines.Where(line => line.Database is not null).Take(Most), Write);
     }
 

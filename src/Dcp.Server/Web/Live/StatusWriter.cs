@@ -24,10 +24,13 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteObjects("pools", pools, WritePool);
         var databases = host.Catalog.Databases.OrderBy(database => database.Name, StringComparer.Ordinal);
         json.WriteObjects("databases", databases, WriteDatabase);
+        control.Diagnoses.Watch();
+        Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.Until is null)];
         json.WriteStartArray("problems");
-        foreach (var problem in host.Log.Problems.All.Where(problem => problem.Until is null))
+        foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
         json.WriteEndArray();
+        json.WriteObjects("diagnoses", problems.Where(problem => problem.Advice is not null), WriteDiagnosis);
         _targets.Write(json);
         _cluster.Write(json, control.Cluster);
         json.WriteObjects("closes", host.Log.Closes.All, WriteClose);
@@ -106,6 +109,14 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         }
 
         json.WriteEndArray();
+    }
+
+    private static void WriteDiagnosis(Utf8JsonWriter json, Problem problem)
+    {
+        json.WriteString("kind", problem.Kind.ToString().ToLowerInvariant());
+        json.WriteString("subject", problem.Subject);
+        json.WriteString("text", problem.Text);
+        json.WriteString("advice", problem.Advice);
     }
 
     private static void WriteDatabase(Utf8JsonWriter json, Database database)

@@ -1,0 +1,49 @@
+using Dcp.Server.Diagnosis;
+
+namespace Dcp.Server.Admin.Shows;
+
+/// <summary>The clients that have a server, the one that has been in its state longest first.</summary>
+internal sealed class HoldersShow()
+    : Show(
+        "HOLDERS",
+        "database = entry of [databases]",
+        "user = user that logs in to the database",
+        "id:q = the client's number, for `KILL_CLIENT`",
+        "application_name = the client's application",
+        "addr = the client's address",
+        "state = `running`, `idle in transaction` or `keeps its server`",
+        "state_ms:q = time in this state",
+        "pinned = why the client keeps its server between transactions",
+        "server_pid:i = the server's process in the database",
+        "blocked_by:i = the process whose lock it waits for, if dcp has "
+            + "[asked the database](troubleshooting.md#how-dcp-knows)",
+        "statement = its present or last statement without values, if dcp has asked"
+    )
+{
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    {
+        await call.Control.Diagnoses.WatchAsync();
+        return (await Holder.ReadAllAsync(call.Host))
+            .OrderBy(holder => holder.Since)
+            .Select(holder => Row(holder, call.Control.Diagnoses.ViewOf(holder.Pool)));
+    }
+
+    private static string?[] Row(Holder holder, DatabaseView? view)
+    {
+        var backend = view?.Of(holder);
+        return
+        [
+            holder.Pool.Database.Name,
+            holder.Pool.User.Name,
+            Cell.Of(holder.Id),
+            holder.Application,
+            holder.Address,
+            holder.State,
+            Cell.Of((long)holder.For.TotalMilliseconds),
+            holder.Pins,
+            Cell.Of(holder.Process),
+            backend is not null && view!.BlockerOf(backend) is { } blocker ? Cell.Of(blocker) : null,
+            backend?.Statement,
+        ];
+    }
+}

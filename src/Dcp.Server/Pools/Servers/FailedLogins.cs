@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Metrics;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Reports failing logins as problems. One ends with a success, or a minute after the last failure, because the pool
+/// of a failed login may be gone at once. The log already has a line for each failure. Any thread.
+/// </summary>
+internal sealed class FailedLogins(Problems problems, TimeProvider clock)
+{
+    /// <summary>Limit of problems. Clients that have not logged in choose the names of databases.</summary>
+    private const int Most = 20;
+
+    /// <summary>Number of refused clients within a minute that is more than a mistyped password.</summary>
+    private const int ManyClients = 5;
+
+    private const string Clients = "clients";
+
+    private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<string, long> _lastFailures = new();
+    private readonly Lock _gate = new();
+    private (long Since, int Count) _refused;
+
+    /// <summary>Notes the result of a server's login; <paramref name="failure"/> is null for a success.</summary>
+    internal void OfServer(Pool pool, LoginFailed? failure)
+    {
+        if (failure is null)
+        {
+            if (!_lastFailures.IsEmpty)
+                End(pool.Name());
+            return;
+        }
+
+        // An outage and a failing password_command are problems of their own. A wrong name is the client's mistake.
+        var (error, name) = (failure.Error, pool.Name());
+        if (
+            (!failure.Refused && error.SqlState != SqlState.TooManyConnections)
+            || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAuto)
+            || problems.Has(ProblemKind.Password, name)
+        )
+            return;
+        var advice = error.SqlState switch
+        {
+            SqlState.TooManyConnections =>
+                "Raise the database's limit, or keep dcp below it with max_host_connections.",
+            SqlState.InvalidCatalogName => "Correct dbname in the entry, or create the database.",
+            SqlState.InvalidPassword => "Check the user's password in auth_file or in the entry.",
+            _ => error.Detail ?? "Check the user's password or certificate, and the database's pg_hba.conf.",
+        };
+        Add(name, $"{name}: dcp cannot log in to the database: {error.Message}.", advice);
+    }
+
+    /// <summary>Notes the result of auth_query; <paramref name="problem"/> is null for a success.</summary>
+    internal void OfQuery(Pool pool, string? problem)
+    {
+        if (problem is null && _lastFailures.IsEmpty)
+            return;
+        var subject = $"auth_query of {pool.Name()}";
+        if (problem is null)
+            End(subject);
+        else
+            Add(
+                subject,
+                $"{subject} fails, so clients cannot log in: {problem}.",
+                "Correct auth_query or the rights of auth_user. 'dcp check --ask' tries it."
+            );
+    }
+
+    /// <summary>Notes a client that dcp itself has refused.</summary>
+    /// <param name="who">The client's database, user and address.</param>
+    internal void OfClient(string who, ErrorFields error)
+    {
+        // These have a problem of their own, or come from a shutdown.
+        if (error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..])
+            return;
+        lock (_gate)
+        {
+            if (_refused.Count == 0 || clock.GetElapsedTime(_refused.Since) >= s_memory)
+                _refused = (clock.GetTimestamp(), 0);
+            if (++_refused.Count < ManyClients)
+                return;
+        }
+
+        Add(
+            Clients,
+            $"clients cannot log in: {error.Message}. The last one was {who}.",
+            error.SqlState is ['2', '8', ..]
+                ? "Check the client's user and password."
+                : "'dcp help messages' says what to do."
+        );
+    }
+
+    /// <summary>Ends the problems without a recent failure. Called regularly.</summary>
+    internal void Care()
+    {
+        if (_lastFailures.IsEmpty)
+            return;
+        foreach (var (subject, at) in _lastFailures)
+        {
+            if (clock.GetElapsedTime(at) >= s_memory)
+                End(subject);
+        }
+    }
+
+    private void Add(string subject, string text, string advice)
+    {
+        lock (_gate)
+        {
+            if (_lastFailures.Count >= Most && !_lastFailures.ContainsKey(subject))
+                return;
+            _lastFailures[subject] = clock.GetTimestamp();
+            problems.Add(ProblemKind.Login, subject, Printable.Of(text), advice: Printable.Of(advice));
+        }
+    }
+
+    private void End(string subject)
+    {
+        lock (_gate)
+        {
+            if (_lastFailures.TryRemove(subject, out _))
+                problems.End(ProblemKind.Login, subject);
+        }
+    }
+}

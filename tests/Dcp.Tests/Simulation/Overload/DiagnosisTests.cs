@@ -1,0 +1,270 @@
+using Dcp.Server.Metrics;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>
+/// The causes of slowness that dcp finds from its own figures. Those that need pg_stat_activity are tested with a real
+/// database.
+/// </summary>
+public sealed class DiagnosisTests
+{
+    [Theory]
+    [InlineData(4)]
+    [InlineData(6)]
+    public async Task A_healthy_busy_pool_has_no_problem_and_its_database_is_not_asked(int workers)
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1).Work(workers, seconds: 20);
+        for (var second = 0; second < 21; second++)
+        {
+            world.Pooler.Diagnoses.Watch();
+            world.AdvanceSeconds(1);
+        }
+
+        Assert.InRange(jobs.UsefulSince(), 1500, 1700);
+        Assert.Empty(world.Pooler.Log.Problems.All);
+        Assert.Equal(4, world.Database.LoginCount);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_short_burst_and_a_pause_are_no_problem()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Patience = [100] }.Work(workers: 20, seconds: 1.2);
+        world.AdvanceSeconds(5);
+        world.Pools.PauseAll();
+        jobs.Work(workers: 5, seconds: 1);
+        world.AdvanceSeconds(20);
+        world.Pools.ResumeAll();
+        world.AdvanceSeconds(5);
+
+        Assert.Empty(world.Pooler.Log.Problems.All);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_full_pool_is_reported_once_and_costs_a_connection_only_while_an_operator_watches()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1).Work(workers: 20, seconds: 30);
+        world.AdvanceSeconds(15);
+        Assert.Equal(
+            "app/alice: the pool is full with 4 servers. Waiting for a server takes 80 % of the clients' time, 200 ms "
+                + "for each transaction. shop has 4 servers. Raise pool_size if the database has spare cores. "
+                + "SHOW PROBLEMS asks the database.",
+            Only(world, ProblemKind.Pool)
+        );
+        Assert.Equal(4, world.Database.LoginCount);
+
+        // The scripted database has no pg_stat_activity.
+        var watching = world.Pooler.Diagnoses.WatchAsync();
+        world.Run();
+        await watching;
+        Assert.Contains("dcp cannot ask it: ", Only(world, ProblemKind.Pool), StringComparison.Ordinal);
+        Assert.Equal((5, 4), (world.Database.LoginCount, world.Database.Backends.Count));
+
+        world.AdvanceSeconds(25);
+        Assert.Empty(Present(world));
+        Assert.Equal(6, world.Database.LoginCount);
+        Assert.Equal((1, 1), (world.Log.Count("the pool is full"), world.Log.Count("app/alice: back to normal")));
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_shared_limit_is_named_and_the_question_does_not_exceed_it()
+    {
+        await using var world = OrderTests.Start(settings: "max_db_connections = 2");
+        var jobs = new Jobs(world, 1).Work(workers: 10, seconds: 10);
+        world.Pooler.Diagnoses.Watch();
+        world.AdvanceSeconds(8);
+
+        Assert.StartsWith(
+            "app/alice: max_db_connections = 2 is reached, and this pool has 2 servers.",
+            Only(world, ProblemKind.Pool),
+            StringComparison.Ordinal
+        );
+        world.AdvanceSeconds(3);
+        Assert.Equal(2, world.Database.Peak);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task An_idle_transaction_is_named_with_the_statements_that_hang_since()
+    {
+        await using var world = World.Start();
+        var job = Login(world, "nightly-job");
+        job.Ask("begin");
+        Login(world, "shop").Query("sleep 20000");
+        world.Run();
+        Login(world, "shop").Query("sleep 20000");
+        world.AdvanceSeconds(10);
+
+        Assert.Matches(
+            @"^app/alice: nightly-job \(client (\d+)\) is idle in transaction for [\d.]+ s\. 1 statement has hung "
+                + @"since, perhaps on its locks\. 1 client waits for a server, the first for [\d.]+ s\. KILL_CLIENT \1 ",
+            Only(world, ProblemKind.Transaction)
+        );
+        job.Ask("commit");
+        world.AdvanceSeconds(5);
+        Assert.Empty(Present(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_idle_transaction_that_holds_up_no_client_is_a_problem_only_when_it_is_old()
+    {
+        await using var world = World.Start();
+        world.Login().Ask("begin");
+        world.AdvanceSeconds(25);
+        Assert.Empty(Present(world));
+
+        world.AdvanceSeconds(15);
+        Assert.Matches(
+            @"^app/alice: client \d+ from \S+ is idle in transaction for 3\d s",
+            Only(world, ProblemKind.Transaction)
+        );
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("session", "echo 1", "(session pooling)", "Set pool_mode = transaction")]
+    [InlineData("transaction", "create temp table t", "(temporary", "pinned_idle_timeout")]
+    public async Task Clients_that_keep_their_servers_are_named_when_others_wait(
+        string mode,
+        string statement,
+        string reason,
+        string advice
+    )
+    {
+        await using var world = World.Start($"pool_mode = {mode}\ntransaction_state = pin");
+        var late = Login(world, "shop");
+        Login(world, "reports").Ask(statement);
+        Login(world, "reports").Ask(statement);
+        world.AdvanceSeconds(60);
+        Assert.Empty(Present(world));
+
+        late.Query("echo late");
+        world.AdvanceSeconds(6);
+        var text = Only(world, ProblemKind.Pinned);
+        Assert.Contains(
+            $"clients keep 2 of 2 servers between transactions. reports keeps 2 {reason}",
+            text,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(advice, text, StringComparison.Ordinal);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Clients_that_give_up_and_retry_are_reported_next_to_the_cause()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Attempts = 3 }.Arrive(perSecond: 160, seconds: 12);
+        world.AdvanceSeconds(12);
+
+        var problems = Present(world).OrderBy(problem => problem.Kind).ToArray();
+        Assert.Equal([ProblemKind.Pool, ProblemKind.Overload], problems.Select(problem => problem.Kind));
+        Assert.Matches(
+            @"^app/alice: clients give up: \d{3} requests a second are abandoned after 1 s, and \d\d are answered\. "
+                + "The last one came from shop",
+            problems[1].Text
+        );
+        world.AdvanceSeconds(10);
+        Assert.Empty(Present(world));
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_database_that_does_not_finish_logins_is_reported()
+    {
+        await using var world = World.Start();
+        world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
+        world.Join();
+        world.AdvanceSeconds(6);
+
+        Assert.Contains("slow to accept new connections", Only(world, ProblemKind.Pool), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("app = host=10.0.0.1")]
+    [InlineData("* = host=10.0.0.1")]
+    public async Task A_password_that_the_database_refuses_is_a_problem_until_a_login_succeeds(string entry)
+    {
+        await using var world = World.Start(new WorldOptions { Databases = entry });
+        world.Database.Refusal = ErrorFields.Fatal(SqlState.InvalidPassword, "password authentication failed");
+        world.Join();
+        world.AdvanceSeconds(20);
+        Assert.Equal(
+            "app/alice: dcp cannot log in to the database: password authentication failed. "
+                + "Check the user's password in auth_file or in the entry.",
+            Only(world, ProblemKind.Login)
+        );
+
+        world.Database.Refusal = null;
+        world.Login();
+        Assert.Empty(Present(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_failing_auth_query_is_a_problem()
+    {
+        await using var world = World.Start("auth_type = md5\nauth_user = bob\nauth_query = fail 42501 $1");
+        world.Join("erin");
+
+        Assert.StartsWith(
+            "auth_query of app/bob fails, so clients cannot log in: told to fail.",
+            Only(world, ProblemKind.Login),
+            StringComparison.Ordinal
+        );
+        world.AdvanceSeconds(62);
+        Assert.Empty(Present(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_auth_user_without_a_password_is_named()
+    {
+        await using var world = World.Start("auth_type = md5\nauth_user = keeper\nauth_query = secret $1");
+        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.Secrets["keeper"] = World.Password;
+        var client = world.Join("erin");
+
+        const string advice = "No password for user \"keeper\": add it to auth_file.";
+        Assert.EndsWith(advice, Only(world, ProblemKind.Login), StringComparison.Ordinal);
+        Assert.Equal(1, world.Log.Count(advice));
+        Assert.DoesNotContain("keeper", $"{client.Fatal?.Message} {client.Fatal?.Detail}", StringComparison.Ordinal);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Refused_clients_are_one_problem_from_the_fifth_on()
+    {
+        await using var world = World.Start();
+        for (var i = 0; i < 4; i++)
+            world.Join(database: $"missing{i}");
+        Assert.Empty(Present(world));
+
+        world.Join(database: "gone\u001b[2J");
+        var text = Only(world, ProblemKind.Login);
+        Assert.Matches("^clients cannot log in: .*gone.*The last one was .*/alice@", text);
+        Assert.DoesNotContain('\u001b', text);
+        world.AssertClean();
+    }
+
+    private static SimClient Login(World world, string application) =>
+        world.Login(parameters: ("application_name", application));
+
+    private static IEnumerable<Problem> Present(World world) =>
+        world.Pooler.Log.Problems.All.Where(problem => problem.Until is null);
+
+    private static string Only(World world, ProblemKind kind)
+    {
+        var problem = Assert.Single(Present(world));
+        Assert.True(problem.Kind == kind, problem.Text);
+        return problem.Text;
+    }
+}
