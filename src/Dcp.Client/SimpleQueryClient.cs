@@ -206,9 +206,9 @@ public sealed class SimpleQueryClient : IDisposable
         await SendStartupAsync(cancellation).ConfigureAwait(false);
         ArrayBufferWriter<byte> output = new();
         _login = new(
-            _settings.Password is { } password
-                ? ServerCredentials.FromPassword(_settings.User, password)
-                : ServerCredentials.None(_settings.User)
+            _settings.Secret is { } secret ? new ServerCredentials(_settings.User, secret)
+            : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
+            : ServerCredentials.None(_settings.User)
         );
         for (var step = LoginStep.Continue; step == LoginStep.Continue; )
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Client;
 
@@ -17,6 +18,9 @@ public sealed record SimpleQuerySettings(
     /// Adds TLS before the login, and throws <see cref="IOException"/> if that fails; null for no encryption.
     /// </summary>
     public Func<Stream, CancellationToken, Task<Stream>>? Encrypt { get; init; }
+
+    /// <summary>A stored secret, which may be a hash, instead of <see cref="Password"/>.</summary>
+    public UserSecret? Secret { get; init; }
 
     /// <summary>The file with the password, if it is from one.</summary>
     public string? PasswordFrom { get; init; }

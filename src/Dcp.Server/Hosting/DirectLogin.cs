@@ -8,9 +8,9 @@ using System.Security.Cryptography.X509Certificates;
 using Dcp.Client;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
 using Dcp.Server.Pools;
 using Dcp.Wire;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Hosting;
 
@@ -24,18 +24,28 @@ internal static class DirectLogin
 
     /// <param name="Reason">The reason why there is no answer; null if there is one.</param>
     /// <param name="IsReachable">A host has answered, if only with an error.</param>
-    internal readonly record struct Outcome<T>(T? Answer, string? Reason, bool IsReachable);
+    internal readonly record struct Outcome<T>(T? Answer, string? Reason, bool IsReachable)
+    {
+        /// <summary>The SQLSTATE of the database's error; null if there is none.</summary>
+        internal string? SqlState { get; init; }
 
-    /// <summary>Logs in as the entry's user and asks.</summary>
+        /// <summary>The database wants a password, and dcp has none of a kind that it can use.</summary>
+        internal bool LacksPassword { get; init; }
+    }
+
+    /// <summary>Logs in and asks.</summary>
+    /// <param name="user">Overrides the entry's user.</param>
     internal static Task<Outcome<T>> AskAsync<T>(
         DcpConfig config,
         DatabaseConfig entry,
-        Func<SimpleQueryClient, CancellationToken, Task<T>> ask
+        Func<SimpleQueryClient, CancellationToken, Task<T>> ask,
+        string? user = null
     ) => TryHostsAsync(entry, async target =>
         {
-            var password = await PasswordAsync(config, entry, target);
+            user ??= entry.User!;
+            var secret = await SecretAsync(config, entry, target, user);
             using CancellationTokenSource patience = new(s_patience);
-            var settings = SettingsOf(config, target, entry.User!, entry.DbName) with { Password = password };
+            var settings = SettingsOf(config, target, user, DatabaseOf(entry)) with { Secret = secret };
             using var client = await SimpleQueryClient.ConnectAsync(settings, patience.Token);
             return await ask(client, patience.Token);
         });
@@ -45,12 +55,13 @@ internal static class DirectLogin
         TryHostsAsync(entry, async target =>
         {
             using CancellationTokenSource patience = new(s_patience);
-            var database = IsForMany(entry) ? "postgres" : entry.DbName;
-            return await ScramChallenge.AskAsync(SettingsOf(config, target, user, database), patience.Token);
+            return await ScramChallenge.AskAsync(SettingsOf(config, target, user, DatabaseOf(entry)), patience.Token);
         });
 
     /// <summary>The entry leads to whichever database a client names.</summary>
     internal static bool IsForMany(DatabaseConfig entry) => SharedEntry.Is(entry.Name) && entry.DbNameAsWritten is null;
+
+    private static string DatabaseOf(DatabaseConfig entry) => IsForMany(entry) ? "postgres" : entry.DbName;
 
     private static async Task<Outcome<T>> TryHostsAsync<T>(DatabaseConfig entry, Func<Target, Task<T>> ask)
     {
@@ -61,35 +72,45 @@ internal static class DirectLogin
             {
                 return new(await ask(target), null, IsReachable: true);
             }
-            catch (ServerErrorException refusal)
+            catch (ServerErrorException refusal) when (refusal.SqlState != SqlState.CannotConnectNow)
             {
-                return new(default, refusal.Message, IsReachable: true);
+                return new(default, refusal.Message, IsReachable: true) { SqlState = refusal.SqlState };
             }
-            catch (Exception e) when (e is IOException or SocketException or UnauthorizedAccessException)
+            catch (LoginRefusedException refusal)
             {
-                reason ??= e.Message;
+                var lacksPassword = refusal.Message.EndsWith("wrong password type", StringComparison.Ordinal);
+                return new(default, refusal.Message, IsReachable: true) { LacksPassword = lacksPassword };
+            }
+            catch (Exception e) when (e is IOException or SocketException or ServerErrorException)
+            {
+                reason ??= $"{target}: {e.Message}";
             }
             catch (OperationCanceledException)
             {
-                reason ??= $"no answer within {s_patience.TotalSeconds} s";
+                reason ??= $"{target}: no answer within {s_patience.TotalSeconds} s";
             }
         }
 
         return new(default, reason, IsReachable: false);
     }
 
-    private static async Task<string?> PasswordAsync(DcpConfig config, DatabaseConfig entry, Target target)
+    /// <exception cref="LoginRefusedException">password_file or password_command gives no password.</exception>
+    private static async Task<UserSecret?> SecretAsync(
+        DcpConfig config,
+        DatabaseConfig entry,
+        Target target,
+        string user
+    )
     {
-        var (source, user) = (entry.PasswordSource, entry.User!);
-        if (source.File is { } pattern && UserFile.Of(pattern, user) is { } file)
-            return (await File.ReadAllTextAsync(file)).TrimEnd('\n', '\r');
-        if (source.Command is { } command && CommandWords.Fill(command, target, entry.DbName, user) is { } words)
-        {
-            var answer = await PasswordCommand.RunAsync(words, source.Limit);
-            return answer.Password ?? throw new IOException($"no password: {answer.Detail}");
-        }
-
-        return (entry.Password ?? config.Secrets.Find(user)) is { Kind: SecretKind.Plain } secret ? secret.Text : null;
+        var source = entry.PasswordSource;
+        var answer =
+            source.File is { } pattern && UserFile.Of(pattern, user) is { } file ? ExpiringLogin.Read(file)
+            : source.Command is { } command && CommandWords.Fill(command, target, entry.DbName, user) is { } words
+                ? await PasswordCommand.RunAsync(words, source.Limit)
+            : null;
+        return answer is null
+            ? ((entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user))?.Parsed
+            : UserSecret.Plain(answer.Password ?? throw new LoginRefusedException($"no password: {answer.Detail}"));
     }
 
     private static SimpleQuerySettings SettingsOf(DcpConfig config, Target target, string user, string database)

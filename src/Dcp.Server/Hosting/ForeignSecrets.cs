@@ -60,9 +60,11 @@ internal static class ForeignSecrets
         var text =
             $"user \"{user}\" cannot log in: the database has no such role, or another SCRAM secret than auth_file; "
             + "copy rolpassword from pg_authid, or use the plain password";
-        // Users of the console often have no role in the database.
-        if (config.Pooler.AdminUsers.Contains(user) || config.Pooler.StatsUsers.Contains(user))
+        // Users of the console often have no role in the database. Others may be meant for another entry.
+        if (LoginCheck.IsOfConsole(config, user))
             problems.Note(text);
+        else if (config.Entries.All(LogsInAsClient) && HostGroup.Of(config).Count == 1)
+            problems.Error(text);
         else
             problems.Warning(text);
     }

@@ -25,7 +25,8 @@ internal static class CheckCommand
         };
         Option<bool> ask = new("--ask")
         {
-            Description = "Also ask the databases: about max_connections, SCRAM secrets and row-level security.",
+            Description =
+                "Also log in to the databases, run auth_query, and check their limits and row-level security.",
         };
         Command command = new("check", "Check a configuration file and report every problem with its line.")
         {
@@ -86,14 +87,29 @@ internal static class CheckCommand
                 .. await StartChecks.AddressesAsync(config),
                 .. StartChecks.Of(config, path),
                 .. VanishedClients.Check(config, path),
-                .. await HostConnections.CheckAsync(config, asks),
-                .. asks ? await ForeignSecrets.CheckAsync(config) : [],
-                .. asks ? await RowSecurityCheck.CheckAsync(config) : [],
+                .. asks ? await AskAsync(config) : await HostConnections.CheckAsync(config, asks: false),
                 .. OfCluster(config),
             ];
 
         // A fault that would not prevent a start is still an error here.
         return [.. problems.Select(problem => problem.Hardened)];
+    }
+
+    private static async Task<IEnumerable<ConfigProblem>> AskAsync(DcpConfig config)
+    {
+        var logins = await LoginCheck.CheckAsync(config);
+        var failed = logins.Where(p => p.Severity == ProblemSeverity.Error).Select(p => (p.File, p.Line)).ToHashSet();
+        ConfigProblem[] others =
+        [
+            .. await HostConnections.CheckAsync(config, asks: true),
+            .. await ForeignSecrets.CheckAsync(config),
+            .. await RowSecurityCheck.CheckAsync(config),
+        ];
+
+        // The notes of an entry that has failed only repeat its error.
+        return logins.Concat(
+            others.Where(p => p.Severity != ProblemSeverity.Note || !failed.Contains((p.File, p.Line)))
+        );
     }
 
     /// <summary>Checks [cluster], which dcp itself hardly needs, but the hosts' cluster does.</summary>

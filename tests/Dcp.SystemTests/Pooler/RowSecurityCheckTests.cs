@@ -93,7 +93,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     [InlineData("grant execute on function pg_terminate_backend to POOL", "warning", "EXECUTE on pg_terminate_backend")]
     [InlineData("alter role POOL set row_security = off", "warning", "row_security is off")]
     [InlineData("drop policy own_rows on invoices", "warning", "no policy calls")]
-    [InlineData("alter role POOL password 'other'", "warning", "was not verified")]
+    [InlineData("alter role POOL password 'other'", "error", "cannot log in: password authentication failed")]
     [InlineData("create table rates (a int); grant select on rates to POOL", "note", "no policies: public.rates")]
     public async Task A_departure_from_the_guide_is_named(string change, string severity, string text)
     {

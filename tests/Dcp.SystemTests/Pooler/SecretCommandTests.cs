@@ -17,7 +17,7 @@ public sealed class SecretCommandTests(PostgresFixture postgres)
         config.Userlist[user] = secret;
 
         Assert.Contains("ALTER ROLE name PASSWORD", made.Error, StringComparison.Ordinal);
-        Assert.Matches($"warning: .*user \"{user}\" cannot log in", (await CheckRun.AskAsync(config)).Error);
+        Assert.Matches($"error: .*user \"{user}\" cannot log in", (await CheckRun.AskAsync(config)).Error);
 
         await admin.ExecuteAsync($"alter role {user} password '{secret}'");
         Assert.DoesNotContain(user, (await CheckRun.AskAsync(config)).Error, StringComparison.Ordinal);

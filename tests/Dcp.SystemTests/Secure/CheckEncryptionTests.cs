@@ -10,7 +10,7 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
     {
         var said = await AskAsync(postgres.Server, "127.0.0.1", ("server_tls_sslmode", "require"));
 
-        Assert.Contains("the server has no TLS", said, StringComparison.Ordinal);
+        Assert.Matches("error: .*the server has no TLS", said);
     }
 
     [Fact]
@@ -26,13 +26,9 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
             }
         );
 
-        Assert.DoesNotContain(
-            "cannot ask",
-            await WithAsync("localhost", "verify-full", files),
-            StringComparison.Ordinal
-        );
-        Assert.DoesNotContain("cannot ask", await WithAsync("127.0.0.1", "require", others), StringComparison.Ordinal);
-        Assert.Contains(": TLS: ", await WithAsync("127.0.0.1", "verify-ca", others), StringComparison.Ordinal);
+        Assert.DoesNotMatch("cannot ask|error: ", await WithAsync("localhost", "verify-full", files));
+        Assert.DoesNotMatch("cannot ask|error: ", await WithAsync("127.0.0.1", "require", others));
+        Assert.Matches("error: .*: TLS: ", await WithAsync("127.0.0.1", "verify-ca", others));
 
         Task<string> WithAsync(string host, string mode, CertificateFiles trusted) =>
             AskAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.Authority));
@@ -43,6 +39,6 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
         var config = PoolerConfig.For(server, settings);
         config.Databases.Clear();
         config.Databases["app"] = $"host={host} port={server.Port} user={Users.Scram}";
-        return (await CheckRun.AskAsync(config)).EnsureSuccess().Error;
+        return (await CheckRun.AskAsync(config)).Error;
     }
 }

@@ -12,6 +12,7 @@ internal static class EntryChecks
         if (!config.Entries.Any() && config.Frontends.Count == 0 && !draft.Problems.HasErrors)
             draft.Problems.Warning(draft.WholeFile, "[databases] has no entry: clients can reach the console only");
         Users(config, draft.Problems);
+        AuthUserChecks.Run(config, draft);
         foreach (var peer in config.Peers.Values)
             Peer(peer, draft.Problems);
     }
@@ -20,6 +21,7 @@ internal static class EntryChecks
     {
         EntryProblems problems = new(all, database.At, $"database \"{database.Name}\"");
         Targets(database, problems);
+        LoopChecks.Check(config, database, problems);
         Login(config, database, problems);
         SizeChecks.Database(config, database, problems);
         foreach (var (application, entry) in database.ByApplication.Routes)

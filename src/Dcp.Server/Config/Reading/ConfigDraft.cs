@@ -243,6 +243,8 @@ internal sealed class ConfigDraft
     )
         where TModel : class
     {
+        if (MisplacedNames.OfKey(written) is { } setting)
+            return $"unknown key \"{written}\"; set {setting} in [pgbouncer]";
         var names = keys.Select(k => k.Name);
         var hasSecret = pairs.Exists(pair => Closest.IsOfSecret(pair.Key));
         return Closest.UnknownWithList("key", written, names, hasSecret);

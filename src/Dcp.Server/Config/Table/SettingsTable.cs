@@ -71,7 +71,7 @@ public static class SettingsTable
         All.Where(s => !s.Changeable && s.NoEffect is null && !s.Same(running, file));
 
     internal static string UnknownText(string name) =>
-        $"unknown setting \"{name}\"{Closest.Suggestion(name, ByName.Keys)}";
+        $"unknown setting \"{name}\"{Closest.Suggestion(MisplacedNames.OfSetting(name) ?? name, ByName.Keys)}";
 
     internal static string Shorten(string value) => value.Length <= 60 ? value : $"{value[..57]}...";
 
