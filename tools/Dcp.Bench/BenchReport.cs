@@ -24,6 +24,7 @@ internal sealed record BenchReport(
 [JsonSerializable(typeof(Cores.CoresReport))]
 [JsonSerializable(typeof(Growth.GrowthReport))]
 [JsonSerializable(typeof(Idle.IdleReport))]
+[JsonSerializable(typeof(Overload.OverloadReport))]
 internal sealed partial class BenchJson : JsonSerializerContext;
 
 /// <summary>All rounds of one target at one number of clients in one mode, in order.</summary>

@@ -34,11 +34,19 @@ internal static class BenchCommand
         command.Subcommands.Add(BenchCoresCommand.Create());
         command.Subcommands.Add(BenchGrowthCommand.Create());
         command.Subcommands.Add(BenchIdleCommand.Create());
+        command.Subcommands.Add(BenchOverloadCommand.Create());
         return command;
     }
 
     internal static int ExitCodeOf(IEnumerable<BenchSeries> series) =>
         series.Any(one => one.Error is not null) ? ExitCode.OutsideFailed : ExitCode.Done;
+
+    internal static Option<string?> PgBouncerOption() =>
+        new("--pgbouncer")
+        {
+            Description = "The program to measure as PgBouncer, in place of the one that is installed.",
+            HelpName = "PATH",
+        };
 
     private static void AddRuns(BenchVerb<BenchOptions> verb)
     {
@@ -91,14 +99,7 @@ internal static class BenchCommand
         );
         verb.Flag("--tls", "TLS between pgbench and the poolers.", o => o with { Tls = true });
         verb.Flag("--server-tls", "TLS between PgBouncer or dcp and the database.", o => o with { ServerTls = true });
-        verb.Add(
-            new Option<string?>("--pgbouncer")
-            {
-                Description = "The program to measure as PgBouncer, in place of the one that is installed.",
-                HelpName = "PATH",
-            },
-            (o, v) => o with { PgBouncerPath = v }
-        );
+        verb.Add(PgBouncerOption(), (o, v) => o with { PgBouncerPath = v });
         verb.Add(
             new Option<string[]>("--peer")
             {

@@ -7,10 +7,10 @@ namespace Dcp.Commands;
 /// <summary><c>--json FILE</c>: a report also goes to a file.</summary>
 internal sealed class ReportFileOption : Option<FileInfo?>
 {
-    internal ReportFileOption()
-        : base("--json")
+    internal ReportFileOption(string name = "--json", string description = "Also write everything to this file.")
+        : base(name)
     {
-        Description = "Also write everything to this file.";
+        Description = description;
         HelpName = "FILE";
         Validators.Add(result =>
         {

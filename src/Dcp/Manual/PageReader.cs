@@ -74,7 +74,7 @@ internal static partial class PageReader
     [GeneratedRegex(@"(?<!\\)\|")]
     private static partial Regex Bar();
 
-    [GeneratedRegex(@"\[([^\]]+)\]\([^)\s]+\)")]
+    [GeneratedRegex(@"!?\[([^\]]+)\]\([^)\s]+\)")]
     private static partial Regex Link();
 
     [GeneratedRegex(@"</?a\b[^>]*>")]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Xml.Linq;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Bench;
@@ -211,6 +212,21 @@ public sealed class BenchTests : IDisposable
 
         Assert.Equal(128 + Signals.Int, bench.ExitCode);
         Assert.Empty(Directory.GetFileSystemEntries(_scratch));
+    }
+
+    [Fact]
+    public async Task An_overload_is_reported_with_a_chart_and_leaves_nothing_behind()
+    {
+        var chart = Path.Combine(_scratch, "overload.svg");
+        var result = await BenchAsync([
+            .. "overload --targets dcp --loads 2 --seconds 3 --after 1 --chart".Split(' '),
+            chart,
+        ]);
+
+        Assert.Matches(@"plain +2x +dcp.* \d+ %", result.EnsureSuccess().Output);
+        var line = XDocument.Load(chart).Descendants().Single(element => element.Name.LocalName == "polyline");
+        Assert.Equal(5, line.Attribute("points")!.Value.Split(' ').Length);
+        Assert.Equal([chart], Directory.GetFileSystemEntries(_scratch));
     }
 
     private Task<ToolResult> CompareAsync(params string[] arguments) =>

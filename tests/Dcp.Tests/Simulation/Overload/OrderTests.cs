@@ -31,6 +31,43 @@ public sealed class OrderTests
     }
 
     [Fact]
+    public async Task Transactions_with_mixed_patience_stay_useful_at_ten_times_the_capacity()
+    {
+        await using var world = Start(reactors: 4);
+        Jobs jobs = new(world, 1)
+        {
+            Statements = ["begin", "sleep 25", "sleep 25", "commit"],
+            Patience = [0.3, 1, 2],
+            Attempts = 3,
+        };
+        var began = jobs.Arrive(10 * Capacity, 6).Now;
+        world.AdvanceSeconds(6);
+        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 4 * Capacity, 4 * Capacity + Size);
+
+        world.AdvanceSeconds(8);
+        Assert.Equal(Size, world.Database.LoginCount);
+        End(world, jobs);
+    }
+
+    /// <summary>Without a refusal, the three attempts of the overload's last jobs take three seconds to fail.</summary>
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public async Task A_short_queue_timeout_ends_all_failures_within_a_second(double load)
+    {
+        await using var world = Start(settings: "queue_timeout = 200ms");
+        var jobs = new Jobs(world, 1) { Attempts = 3 }.Arrive(load * Capacity, 4);
+        var began = jobs.Now;
+        world.AdvanceSeconds(4);
+        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 2 * Capacity, 2 * Capacity + Size);
+
+        jobs.Arrive(Capacity / 2, 3);
+        world.AdvanceSeconds(5);
+        Assert.Equal(0, jobs.FailedSince(began + 5));
+        End(world, jobs);
+    }
+
+    [Fact]
     public Task Any_mix_of_patience_keeps_answers_useful_and_starves_no_client() =>
         Gen.Select(Gen.Int[0, 9999], Gen.Int[1, 4], Gen.Int[2, 5], Gen.Double[0.3, 2].Array[1, 3], Gen.Bool)
             .Seeded()

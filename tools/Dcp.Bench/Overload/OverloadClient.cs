@@ -1,0 +1,116 @@
+using System.Buffers.Binary;
+using System.Net;
+using Dcp.Net;
+using Dcp.Wire;
+
+namespace Dcp.Bench.Overload;
+
+/// <summary>
+/// A connection to a pooler that trusts its clients. Thousands of these give up each second, so nothing here throws or
+/// changes threads: a usual driver would need more CPU than the pooler. Times are timestamps. On its reactor.
+/// </summary>
+internal sealed class OverloadClient
+{
+    private readonly Connection _connection;
+    private readonly Signal _signal;
+    private byte[] _key = [];
+    private bool _hasFailed;
+
+    private OverloadClient(Connection connection)
+    {
+        _connection = connection;
+        connection.Owner = _signal = new Signal(connection.Reactor);
+    }
+
+    internal bool IsAlive => _connection.IsAlive;
+
+    /// <summary>The last answer has left a transaction open.</summary>
+    internal bool IsInTransaction { get; private set; }
+
+    /// <summary>Connects and logs in; null if that has failed or the time is over.</summary>
+    internal static async Task<OverloadClient?> LogInAsync(
+        Reactor reactor,
+        EndPoint pooler,
+        IReadOnlyList<KeyValuePair<string, string>> login,
+        long until
+    )
+    {
+        if (await ConnectAsync(reactor, pooler, until) is not { } client)
+            return null;
+        FrontendMessages.WriteStartupMessage(client._connection, StartupCode.Protocol30, [.. login]);
+        if (await client.AnswerAsync(until) == true)
+            return client;
+        client.Close();
+        return null;
+    }
+
+    /// <summary>True after a success, false after an error or the connection's end, null if the time is over.</summary>
+    internal Task<bool?> QueryAsync(string sql, long until)
+    {
+        _hasFailed = false;
+        FrontendMessages.WriteQuery(_connection, sql);
+        return AnswerAsync(until);
+    }
+
+    /// <summary>
+    /// Cancels as drivers do: waits for the end of the cancel connection, then for the statement's answer. False if
+    /// that does not come.
+    /// </summary>
+    internal async Task<bool> CancelAsync(EndPoint pooler, long until)
+    {
+        if (await ConnectAsync(_signal.Reactor, pooler, until) is not { } request)
+            return false;
+        var process = BinaryPrimitives.ReadInt32BigEndian(_key);
+        FrontendMessages.WriteCancelRequest(request._connection, process, _key.AsSpan(sizeof(int)));
+        await request.AnswerAsync(until);
+        request.Close();
+        return await AnswerAsync(until) is not null;
+    }
+
+    internal void Close() => _connection.Close();
+
+    private static async Task<OverloadClient?> ConnectAsync(Reactor reactor, EndPoint pooler, long until)
+    {
+        var limit = reactor.Elapsed(reactor.Now, Math.Max(until, reactor.Now)) + TimeSpan.FromMilliseconds(1);
+        var result = await reactor.ConnectAsync(pooler, SocketSettings.Default, limit);
+        return result.Connection is { } connection ? new OverloadClient(connection) : null;
+    }
+
+    private async Task<bool?> AnswerAsync(long until)
+    {
+        _connection.Flush();
+        using Deadline deadline = new(_signal, _signal.Reactor.Elapsed(_signal.Reactor.Now, until));
+        while (!ReadsReady())
+        {
+            if (!_connection.IsAlive)
+                return false;
+            if (deadline.IsOver)
+                return null;
+            await _signal.WaitAsync();
+        }
+
+        return !_hasFailed;
+    }
+
+    /// <summary>Reads the whole messages that have arrived. True at ReadyForQuery.</summary>
+    private bool ReadsReady()
+    {
+        while (_connection.Input is { Length: >= MessageScanner.HeaderSize } input)
+        {
+            var length = BinaryPrimitives.ReadInt32BigEndian(input[1..]) + 1;
+            if (input.Length < length)
+                break;
+            var code = (BackendCode)input[0];
+            _hasFailed |= code == BackendCode.ErrorResponse;
+            if (code == BackendCode.BackendKeyData)
+                _key = input[MessageScanner.HeaderSize..length].ToArray();
+            if (code == BackendCode.ReadyForQuery)
+                IsInTransaction = input[length - 1] != (byte)TransactionStatus.Idle;
+            _connection.Consume(length);
+            if (code == BackendCode.ReadyForQuery)
+                return true;
+        }
+
+        return false;
+    }
+}

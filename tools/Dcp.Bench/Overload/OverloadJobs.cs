@@ -1,0 +1,123 @@
+using System.Net;
+using Dcp.Net;
+
+namespace Dcp.Bench.Overload;
+
+/// <summary>
+/// The jobs of an application. They arrive at random, whether earlier ones have ended or not. A job gives up an attempt
+/// when its patience ends, and tries again. It uses an idle connection, or opens one. On one reactor.
+/// </summary>
+/// <param name="login">The startup parameters.</param>
+internal sealed class OverloadJobs(
+    Reactor reactor,
+    EndPoint pooler,
+    IReadOnlyList<KeyValuePair<string, string>> login,
+    OverloadCase kind,
+    OverloadOptions options
+)
+{
+    /// <summary>The load before and after the overload, in multiples of the capacity.</summary>
+    private const double Normal = 0.5;
+
+    /// <summary>Seconds between two attempts.</summary>
+    private const double Pause = 0.05;
+
+    /// <summary>Seconds for a cancel request and the answer after it. Then the client closes its connection.</summary>
+    private const double CancelLimit = 2;
+
+    private readonly Stack<OverloadClient> _idle = new();
+    private readonly int[] _useful = new int[options.Length];
+    private readonly List<double> _lateness = [];
+    private long _start;
+
+    /// <summary>The useful answers in each second.</summary>
+    internal IReadOnlyList<int> Useful => _useful;
+
+    /// <summary>The time of the last failed attempt, in seconds from the start.</summary>
+    internal double LastFailure { get; private set; }
+
+    internal double LatenessMs => _lateness.Order().ElementAtOrDefault(_lateness.Count * 99 / 100) * 1000;
+
+    private double Now => reactor.Clock.GetElapsedTime(_start).TotalSeconds;
+
+    /// <summary>Runs normal load, overload and normal load again. Jobs that are left at the end are dropped.</summary>
+    /// <param name="load">The overload, in multiples of the capacity.</param>
+    internal async Task RunAsync(int load, CancellationToken cancellation)
+    {
+        // The first login waits for the pooler's first server, which is not part of the measurement.
+        var patience = reactor.ToTicks(TimeSpan.FromMinutes(1));
+        _idle.Push(
+            await OverloadClient.LogInAsync(reactor, pooler, login, reactor.Now + patience)
+                ?? throw new BenchException("the pooler refuses the first client")
+        );
+        List<Task> jobs = [];
+        Random random = new(1);
+        _start = reactor.Clock.GetTimestamp();
+        for (var due = 0.0; due < options.Length && !cancellation.IsCancellationRequested; )
+        {
+            if (due > Now)
+                await PassAsync(due - Now);
+            _lateness.Add(Math.Max(0, Now - due));
+            jobs.Add(RunAsync(kind.Patience[random.Next(kind.Patience.Length)], random.NextDouble() < kind.Cancelling));
+            var rate = OverloadCase.Capacity * (due >= OverloadOptions.Before && due < options.End ? load : Normal);
+            due -= Math.Log(1 - random.NextDouble()) / rate;
+        }
+
+        await Task.WhenAll(jobs);
+        while (_idle.TryPop(out var client))
+            client.Close();
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    private async Task RunAsync(double patience, bool cancels)
+    {
+        for (
+            var left = options.Attempts;
+            left > 0 && Now < options.Length && !await TryAsync(patience, cancels);
+            left--
+        )
+            await PassAsync(Pause);
+    }
+
+    private async Task<bool> TryAsync(double patience, bool cancels)
+    {
+        var until = After(patience);
+        while (_idle.TryPeek(out var last) && !last.IsAlive)
+            _idle.Pop().Close();
+        var client = _idle.TryPop(out var idle) ? idle : await OverloadClient.LogInAsync(reactor, pooler, login, until);
+        bool? answer = client is not null;
+        for (var i = 0; i < kind.Statements.Length && answer == true; i++)
+            answer = await client!.QueryAsync(kind.Statements[i], until);
+
+        var second = Now;
+        if (second < options.Length && answer == true)
+            _useful[(int)second]++;
+        else if (second < options.Length)
+            LastFailure = second;
+        if (client is not null)
+            await KeepAsync(client, isAnswered: answer is not null, cancels);
+        return answer == true;
+    }
+
+    /// <summary>Keeps a connection for the next job if it can be made idle, and closes it otherwise.</summary>
+    private async Task KeepAsync(OverloadClient client, bool isAnswered, bool cancels)
+    {
+        var until = After(CancelLimit);
+        var isIdle = (isAnswered || (cancels && await client.CancelAsync(pooler, until))) && client.IsAlive;
+        if (isIdle && (!client.IsInTransaction || await client.QueryAsync("rollback", until) == true))
+            _idle.Push(client);
+        else
+            client.Close();
+    }
+
+    /// <summary>The timestamp after so many seconds, or that of the measurement's end if it is earlier.</summary>
+    private long After(double seconds) =>
+        _start + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(Now + seconds, options.Length + Pause)));
+
+    private Task PassAsync(double seconds)
+    {
+        TaskCompletionSource over = new();
+        reactor.Schedule(TimeSpan.FromSeconds(seconds), over.SetResult);
+        return over.Task;
+    }
+}

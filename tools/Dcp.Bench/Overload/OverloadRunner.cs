@@ -1,0 +1,131 @@
+using System.Globalization;
+using System.Net;
+using Dcp.Client;
+using Dcp.Net;
+using Dcp.Workload.Database;
+
+namespace Dcp.Bench.Overload;
+
+/// <summary>Overloads a newly started pooler for each case and load, and watches the database meanwhile.</summary>
+internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
+{
+    /// <summary>A pooler that collapses opens connections faster than the old ones end.</summary>
+    private const int MaxConnections = 200;
+
+    /// <summary>With the spare ones of every benchmark, max_client_conn is 5000.</summary>
+    private const int Clients = 4000;
+
+    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
+
+    /// <exception cref="BenchException">A pooler is missing or did not start.</exception>
+    /// <exception cref="DatabaseUnavailableException">PostgreSQL is missing or did not start.</exception>
+    internal async Task<OverloadReport> RunAsync()
+    {
+        if (options.Seconds <= OverloadOptions.Filling)
+            throw new BenchException(
+                $"--seconds must be more than {OverloadOptions.Filling}, in which the queue fills"
+            );
+        BenchOptions common = new()
+        {
+            Pool = OverloadCase.Pool,
+            Clients = [Clients],
+            PgBouncerPath = options.PgBouncerPath,
+        };
+        List<BenchProgram> programs = [];
+        foreach (var name in options.Targets)
+            programs.Add(await Poolers.FindAsync(name, common, run.Cancellation));
+        await using var postgres = await ScratchPostgres.StartAsync(
+            new()
+            {
+                Durable = false,
+                SharedBuffersMb = 16,
+                MaxConnections = MaxConnections,
+            },
+            run.Cancellation
+        );
+        using var watcher = await SimpleQueryClient.ConnectAsync(
+            new(AddressOf(postgres, postgres.Port), postgres.User, "postgres", postgres.UserPassword, "dcp bench"),
+            run.Cancellation
+        );
+        List<OverloadResult> results = [];
+        foreach (var kind in options.Cases.Select(name => OverloadCase.All.Single(one => one.Name == name)))
+        {
+            foreach (var load in options.Loads)
+            {
+                foreach (var program in programs.Where(one => kind.Reactors == 1 || one.Name == BenchOptions.Dcp))
+                    results.Add(
+                        await MeasureAsync(For(kind, program).For(common, postgres), kind, load, postgres, watcher)
+                    );
+            }
+        }
+
+        return new OverloadReport(run.Started, run.Machine, options, OverloadCase.Capacity, results);
+    }
+
+    private static IPEndPoint AddressOf(ScratchPostgres postgres, int port) =>
+        new(IPAddress.Parse(postgres.Host), port);
+
+    private BenchProgram For(OverloadCase kind, BenchProgram program)
+    {
+        if (program.Name != BenchOptions.Dcp)
+            return program;
+        var (name, text) = program.Files[0];
+        var settings = $"reactors = {kind.Reactors}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
+        return program with { Files = [(name, text + settings), .. program.Files.Skip(1)] };
+    }
+
+    private async Task<OverloadResult> MeasureAsync(
+        BenchProgram program,
+        OverloadCase kind,
+        int load,
+        ScratchPostgres postgres,
+        SimpleQueryClient watcher
+    )
+    {
+        var where = $"WHERE datname = '{postgres.Database}'";
+        var activity = $"SELECT count(*) FROM pg_stat_activity {where} AND backend_type = 'client backend'";
+        var before = await SessionsAsync();
+        OverloadJobs jobs;
+        var busiest = 0L;
+        await using (BenchPrograms programs = new())
+        {
+            var target = await programs.StartAsync(program, run.Cancellation);
+            await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
+            KeyValuePair<string, string>[] login = [new("user", postgres.User), new("database", postgres.Database)];
+            jobs = new(transport.Reactors[0], AddressOf(postgres, target.Port), login, kind, options);
+            TaskCompletionSource<Task> begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            transport.Reactors[0].Post(() => begun.SetResult(jobs.RunAsync(load, run.Cancellation)));
+            var running = await begun.Task;
+            while (await Task.WhenAny(running, Task.Delay(s_look, run.Time, CancellationToken.None)) != running)
+                busiest = Math.Max(busiest, await NumberAsync($"{activity} AND state = 'active'"));
+            await running;
+        }
+
+        // Without a quiet moment at the end, the last failure may be yet to come.
+        OverloadResult result = new(
+            kind.Name,
+            load,
+            program.Name,
+            program.Version,
+            jobs.Useful,
+            jobs.Useful.Take(options.End).Skip(OverloadOptions.Before + OverloadOptions.Filling).Average(),
+            jobs.LastFailure > options.Length - 0.5 ? null : Math.Max(0, jobs.LastFailure - options.End),
+            await SessionsAsync() - before,
+            (int)busiest,
+            jobs.LatenessMs
+        );
+        run.Report($"{kind.Name}, {load} times the capacity: {program.Name} {result.UsefulRate:0} useful answers/s");
+        return result;
+
+        // The database counts a session for certain only when it has ended.
+        async Task<long> SessionsAsync()
+        {
+            while (await NumberAsync(activity) > 0)
+                await Task.Delay(s_look / 4, run.Time, run.Cancellation);
+            return await NumberAsync($"SELECT sessions FROM pg_stat_database {where}");
+        }
+
+        async Task<long> NumberAsync(string sql) =>
+            long.Parse((await watcher.QueryAsync(sql, run.Cancellation)).Rows[0][0]!, CultureInfo.InvariantCulture);
+    }
+}
