@@ -1,4 +1,5 @@
 using System.Net;
+using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Tests.Simulation.Scripted;
@@ -188,6 +189,9 @@ internal sealed class RandomReload(int seed)
             Assert.Equal("alive", client.Ask("echo alive").Row);
         }
 
+        // Refused clients stay a problem for a minute.
+        if (world.Pools.Log.Problems.Has(ProblemKind.Login, "clients"))
+            world.AdvanceSeconds(62);
         Assert.DoesNotContain(world.Pools.Log.Problems.All, problem => problem.Until is null);
         Assert.All(world.Pools.All, pool => Assert.Equal(catalog.SettingsOf(pool.Database, pool.User), pool.Settings));
         Assert.Distinct(world.Pools.All.Select(pool => (pool.Database.Name, pool.User.Name)));
