@@ -38,7 +38,7 @@ internal sealed partial class TargetSet
         _services = services;
         _checks = new TargetChecks(this, services);
         Lag = new LagMeasuring(this, services);
- Rate = new RateCounter(Clock);
+        Rate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);
         _random = random ?? Random.Shared;
         Configure(choice, entries, allBackups: false);

@@ -46,6 +46,19 @@ public sealed class StandbyFaultTests
     }
 
     [Fact]
+    public async Task A_slow_login_does_not_use_up_the_wait_for_that_report()
+    {
+        await using var world = Start("statement", out var standby);
+        var client = Login(world);
+        standby.LoginDelay = TimeSpan.FromMilliseconds(50);
+        client.Query(Read);
+        world.AdvanceSeconds(0.06);
+        Assert.Null(client.Take().Error);
+        Assert.Equal((0, 1), Count(world, standby, "values"));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_standby_of_another_cluster_is_refused()
     {
         await using var world = Start("statement", out var standby);

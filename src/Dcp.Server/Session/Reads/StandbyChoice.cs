@@ -41,6 +41,9 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
     /// </summary>
     private long _arrival;
     private long _since;
+
+    /// <summary>A time at which the client had its server, as a <see cref="LagWatch.Now"/>.</summary>
+    private long _linkedAt;
     private bool _reads;
     private bool _mayHoldLong;
     private long _heldAt = Progress.Never;
@@ -71,6 +74,9 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
         (_arrival, _since, _reads) = (Now, session.Reactor.Now, reads);
         _mayHoldLong = !IsStrong && Math.Max(history.WroteAt, _heldAt) < _since - Ticks(s_beforeLongHold);
     }
+
+    /// <summary>Begins the wait of <see cref="Check"/>. The time in a pool's queue does not count.</summary>
+    internal void BeginCheck() => (_linkedAt, _since) = (Now, session.Reactor.Now);
 
     internal void Avoid(Member standby) => (_avoided, _avoidedUntil) = (standby, session.Reactor.Now + Ticks(s_avoid));
 
@@ -136,8 +142,9 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
         // The standby may have restarted with less data, which shows only in an answer after the server's login.
         if (readiness != Readiness.Behind && !server.IsVouchedFor && standby.Freshness.Log is { } log)
         {
-            server.IsVouchedFor = log.Answered > _arrival && log.Covered > NeedOf(standby, watch, out _);
-            log.Want(server.IsVouchedFor ? Progress.Never : _arrival);
+            server.IsVouchedFor = log.Answered > _linkedAt && log.Covered > NeedOf(standby, log, watch, out _);
+            if (!server.IsVouchedFor)
+                log.Want(_linkedAt);
             readiness =
                 server.IsVouchedFor ? readiness
                 : session.Reactor.Now < _since + patience ? Readiness.Soon
@@ -183,7 +190,7 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
         if (watch is null || standby.Freshness.Log is not { } log)
             return Readiness.Behind;
         var (now, least) = (session.Reactor.Now, route.Settings.LeastPosition);
-        var needed = NeedOf(standby, watch, out var own);
+        var needed = NeedOf(standby, log, watch, out var own);
         if (log.Covered > needed)
             return least <= log.Replayed || least <= watch.Primary?.Replayed ? Readiness.Ready : Readiness.Behind;
 
@@ -202,10 +209,10 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
 
     /// <summary>The time before which the standby has to have every commit.</summary>
     /// <param name="own">The same without the data that the client has only read.</param>
-    private long NeedOf(Member standby, LagWatch watch, out long own)
+    private long NeedOf(Member standby, HostLog log, LagWatch watch, out long own)
     {
         var lastMark = Math.Max(Progress.Never + 1, watch.MarkedAt) - 1;
-        if (route.Settings.LeastPosition > standby.Freshness.Log!.Replayed)
+        if (route.Settings.LeastPosition > log.Replayed)
             return own = _arrival;
         if (IsStrong)
             return own = _reads ? _arrival : Math.Min(_arrival, lastMark);

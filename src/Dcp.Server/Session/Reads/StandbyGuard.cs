@@ -22,6 +22,7 @@ internal static class StandbyGuard
         session.Begin(Activity.None);
         session.Waiter.IsCancelAsked = false;
         route.IsGuarding = true;
+        route.Choice.BeginCheck();
         Readiness readiness;
         while ((readiness = route.Choice.Check(server, mayMove)) == Readiness.Soon && !IsCanceled(session))
         {
