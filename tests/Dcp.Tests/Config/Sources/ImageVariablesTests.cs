@@ -71,7 +71,9 @@ public sealed class ImageVariablesTests : IDisposable
     [Fact]
     public void No_user_can_log_in_if_the_only_list_cannot_be_read()
     {
-        Assert.False(Given.Good(null, With("DB_HOST=db")).HasNoUsers);
+        var (config, problems) = Given.Load(null, With("DB_HOST=db"));
+        Assert.False(config!.HasNoUsers);
+        Assert.Contains("warning: no password for auth_user", Assert.Single(problems), StringComparison.Ordinal);
 
         // Docker makes a directory if the file to mount is missing.
         Directory.CreateDirectory(_root["etc/pgbouncer/userlist.txt"]);
