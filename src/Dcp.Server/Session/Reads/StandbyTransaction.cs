@@ -186,7 +186,8 @@ internal sealed class StandbyTransaction(ClientSession session)
     private void SeeUnknown()
     {
         Reads |= ReadsCommitted || !_after.HasSnapshot;
-        _after.IsBound = _after.LeavesState = true;
+        _after.IsBound = true;
+        _after.LeavesState |= _status != TransactionStatus.Failed;
     }
 
     /// <param name="Locals">Its SET LOCAL statements, each after a semicolon; null if there are none.</param>
