@@ -31,8 +31,10 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
     /// <summary>The pool has room, and logs in to the database.</summary>
     private bool IsOpening => _now.Login > 0 && _now.Login >= _now.InUse;
 
-    /// <summary>Expensive session state already says why clients wait.</summary>
-    private bool IsExplained => pool.Set.Log.Problems.Has(ProblemKind.State, pool.Name());
+    /// <summary>
+    /// Expensive session state already says why clients wait, unless their transactions take far longer.
+    /// </summary>
+    private bool IsExplained => pool.Set.Log.Problems.Has(ProblemKind.State, pool.Name()) && symptoms.AreShort;
 
     /// <summary>The cause; null if there is no problem, or if another one already explains it.</summary>
     internal Finding? FindCause() =>

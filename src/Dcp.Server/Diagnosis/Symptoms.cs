@@ -14,6 +14,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     /// <summary>An idle transaction of this age is a problem even if no client waits. It holds back VACUUM.</summary>
     internal static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan s_fewQuestions = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_noticeableWait = TimeSpan.FromMilliseconds(1);
 
@@ -33,6 +34,9 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal bool HasLongRequest => Time.Span(Now.LongestRequest) >= Long;
 
     internal bool HasForgottenTransaction => Time.Span(Now.LongestPause) >= Forgotten;
+
+    /// <summary>On average, a transaction takes no longer than a few of dcp's own questions.</summary>
+    internal bool AreShort => Time.Span(InTransactions / Math.Max(1, Transactions)) <= s_fewQuestions;
 
     internal double WaitShare => Waited <= 0 ? 0 : (double)Waited / (Waited + InTransactions);
 

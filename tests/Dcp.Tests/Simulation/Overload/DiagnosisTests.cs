@@ -45,6 +45,22 @@ public sealed class DiagnosisTests
         OrderTests.End(world, jobs);
     }
 
+    [Theory]
+    [InlineData("sleep 2", false)]
+    [InlineData("sleep 50", true)]
+    public async Task Expensive_state_explains_a_queue_only_of_short_transactions(string sql, bool isPoolNamed)
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Statements = [sql] }.Work(workers: 20, seconds: 6);
+        world.AdvanceSeconds(1);
+        _ = world.Pooler.Log.Problems.Add(ProblemKind.State, "app/alice", "session state is expensive");
+        world.AdvanceSeconds(4.5);
+
+        Assert.Equal(isPoolNamed, Present(world).Any(problem => problem.Kind == ProblemKind.Pool));
+        world.AdvanceSeconds(2);
+        OrderTests.End(world, jobs);
+    }
+
     [Fact]
     public async Task A_full_pool_is_reported_once_and_costs_a_connection_only_while_an_operator_watches()
     {
