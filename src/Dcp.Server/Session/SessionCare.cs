@@ -57,6 +57,9 @@ internal static class SessionCare
             return;
         }
 
+        if (session.Reads is { IsOnStandby: true } reads)
+            StandbyRead.Look(session, reads, server);
+
         if (SessionMove.IsDue(session, server))
         {
             session.Signal.Set();

@@ -365,6 +365,24 @@ internal static partial class Serve
         BecomeIdle(session);
     }
 
+    /// <summary>
+    /// Ends the lease of a server that owes nothing and has nothing of the client's but a transaction. The next request
+    /// gets another server, and does not wait for the rollback.
+    /// </summary>
+    internal static void RollBack(ClientSession session)
+    {
+        if (session.Lease.Server!.Replies.IsInSync)
+        {
+            GiveBack(session);
+            return;
+        }
+
+        session.FollowedState?.TakeSeen();
+        session.Reads?.Left(session.Lease.Server!);
+        session.Lease.RollBack();
+        BecomeIdle(session);
+    }
+
     private static void BecomeIdle(ClientSession session)
     {
         session.State = ClientState.Idle;

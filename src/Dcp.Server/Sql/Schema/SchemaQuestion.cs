@@ -58,7 +58,12 @@ internal static class SchemaQuestion
                 + "FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
                 + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e') END"
         ),
-        new(Relations, "pg_class", $"relkind IN ('r','p','v','m','f') AND oid>={Own}", "relname,relkind"),
+        new(
+            Relations,
+            "pg_class",
+            $"relkind IN ('r','p','v','m','f','S') AND oid>={Own}",
+            "relname,CASE relpersistence WHEN 'u' THEN 'S' ELSE relkind END"
+        ),
         new(
             't',
             "pg_trigger",
@@ -109,8 +114,9 @@ internal static class SchemaQuestion
     internal static string BuiltIns { get; } =
         $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {Marks} ELSE '' END "
         + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
-        // Only superusers may read the paths and the libraries.
-        + "FROM pg_settings WHERE context IN ('user','superuser') AND name !~ '[.]|^transaction_[dir]|_libraries$|library_path$|control_path$'";
+        // A superuser's texts are paths and libraries, which others may not even read. Distributions add their own.
+        + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
+        + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))";
 
     /// <summary>
     /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of
