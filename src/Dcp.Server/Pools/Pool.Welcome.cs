@@ -16,8 +16,12 @@ internal sealed partial class Pool
     private readonly RequestedParameters?[] _lately = new RequestedParameters?[16];
     private int _nextLately;
 
+    /// <summary>Set last and cleared first: a client that sees it uses <see cref="Own"/> and Initial.</summary>
+    private volatile IReadOnlyList<KeyValuePair<string, string>> _welcome = [];
+    private volatile ParameterValues _initial = ParameterValues.Empty;
+
     /// <summary>The parameters that the last server reported at its login. Any thread.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Welcome { get; private set; } = [];
+    internal IReadOnlyList<KeyValuePair<string, string>> Welcome => _welcome;
 
     /// <summary>The settings among them that connect_query has made. Any thread.</summary>
     internal ParameterValues Own { get; private set; } = ParameterValues.Empty;
@@ -25,7 +29,7 @@ internal sealed partial class Pool
     /// <summary>
     /// The parameters of a server that no client has changed; empty before the first login. Any thread.
     /// </summary>
-    internal ParameterValues Initial { get; private set; } = ParameterValues.Empty;
+    internal ParameterValues Initial => _initial;
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'
@@ -42,8 +46,8 @@ internal sealed partial class Pool
     /// </summary>
     internal void ForgetWelcome()
     {
-        Welcome = [];
-        Initial = ParameterValues.Empty;
+        _welcome = [];
+        _initial = ParameterValues.Empty;
         _remembered.Clear();
     }
 
@@ -58,12 +62,16 @@ internal sealed partial class Pool
     )
     {
         Own = own;
-        Welcome = welcome;
-        if (Initial is var known && known.Matches(parameters))
-            return known;
-        // The remembered parameters rest on an old default: the database was reconfigured.
-        _remembered.Clear();
-        return Initial = parameters;
+        var kept = Initial;
+        if (!kept.Matches(parameters))
+        {
+            // The remembered parameters rest on an old default: the database was reconfigured.
+            _remembered.Clear();
+            _initial = kept = parameters;
+        }
+
+        _welcome = welcome;
+        return kept;
     }
 
     /// <summary>

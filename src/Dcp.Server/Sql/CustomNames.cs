@@ -38,8 +38,9 @@ internal sealed class CustomNames
                 return true;
             if (_names.Count >= Most || name.Length > Longest)
                 return false;
+            // The list comes first, because a thread that finds the name takes no lock.
+            _all = [.. _all.Append(name).Order(StringComparer.Ordinal)];
             _names[name] = true;
-            _all = [.. _names.Keys.Order(StringComparer.Ordinal)];
             return true;
         }
     }

@@ -193,6 +193,8 @@ internal sealed class Departure : IDeparture, IDisposable
         foreach (var pool in _host.Pools.All)
             PassIdle(pool);
         _host.Departure = this;
+        // Either this thread sees the break, or Break removes the departure after this.
+        Interlocked.MemoryBarrier();
         if (_broken)
             _host.Departure = null;
         Look();

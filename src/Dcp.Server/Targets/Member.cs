@@ -20,6 +20,9 @@ internal sealed class Member
     private long _sent;
     private long _chosenAt = -1;
 
+    /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
+    private double _givenWeight = -1;
+
     /// <param name="endPoint">Null while the target's name is not resolved.</param>
     /// <param name="known">The state of all hosts of the set; null if the target is alone.</param>
     internal Member(TargetEntry entry, EndPoint? endPoint, TimeProvider clock, KnownHosts? known = null)
@@ -61,7 +64,11 @@ internal sealed class Member
     internal AdminState Admin { get; set; }
 
     /// <summary>A weight that was set at run time, and is lost at the next start.</summary>
-    internal double? GivenWeight { get; set; }
+    internal double? GivenWeight
+    {
+        get => Volatile.Read(ref _givenWeight) is >= 0 and var weight ? weight : null;
+        set => Volatile.Write(ref _givenWeight, value ?? -1);
+    }
 
     /// <summary>The number of connections, including those being opened.</summary>
     internal int Active => Volatile.Read(ref _active);

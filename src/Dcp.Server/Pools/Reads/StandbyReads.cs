@@ -14,13 +14,17 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
     private readonly ConcurrentDictionary<Member, Database> _standbys = new();
     private readonly ConcurrentDictionary<Pool, PoolReads> _pools = new();
 
+    /// <summary>In ticks, or negative. Not nullable, because another reactor could see half of a change.</summary>
+    private long _followerAge = -1;
+
     /// <summary>Statements that standbys have refused.</summary>
     internal RefusedReads Refused { get; } = new();
 
     /// <summary>
     /// The age of what follower reads see. Null if it is unknown, or if the database has standbys.
     /// </summary>
-    internal TimeSpan? FollowerAge { get; private set; }
+    internal TimeSpan? FollowerAge =>
+        Volatile.Read(ref _followerAge) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
 
     /// <summary>
     /// Asks CockroachDB for the age of its follower reads, on a server that is in sync and the caller's.
@@ -31,7 +35,7 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
 
         // A server that is lost has not said that there are no follower reads.
         if (server.IsUsable)
-            FollowerAge = age;
+            Volatile.Write(ref _followerAge, age?.Ticks ?? -1);
     }
 
     /// <summary>The statistics of all pools whose clients use standbys, in no order.</summary>

@@ -74,14 +74,17 @@ internal sealed class ParameterValues
     /// </summary>
     private readonly long _number = Interlocked.Increment(ref s_made);
 
-    private SqlRules? _rules;
+    /// <summary>
+    /// Unsure until they are needed. Not nullable, because another reactor could see the flag without the value.
+    /// </summary>
+    private SqlRules _rules = SqlRules.Unsure;
 
     private ParameterValues(KeyValuePair<string, string>[] items) => _items = items;
 
     internal int Count => _items.Length;
 
     /// <summary>The rules by which a session with these parameters reads texts.</summary>
-    internal SqlRules Rules => _rules ??= FindRules();
+    internal SqlRules Rules => _rules is var known and not SqlRules.Unsure ? known : _rules = FindRules();
 
     internal string? this[string name]
     {
