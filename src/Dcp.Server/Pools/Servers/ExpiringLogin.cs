@@ -76,7 +76,8 @@ internal static class ExpiringLogin
             );
     }
 
-    private static PasswordAnswer Read(string file)
+    /// <summary>Reads a password_file. Blocks, so not on a reactor.</summary>
+    internal static PasswordAnswer Read(string file)
     {
         try
         {
