@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
+using Dcp.Tests.Net.Conformance;
 using static Dcp.Tests.Net.Conformance.ConnectionScripts;
 
 namespace Dcp.Tests.Net.Faults;
@@ -14,13 +15,9 @@ public sealed class FaultRealTests
     public static TheoryData<string> Kinds => ["io_uring", "sockets"];
 
     private static Transport Create(string kind) =>
-        TransportFactory.Create(
-            new TransportSettings
-            {
-                Kind = kind == "sockets" ? TransportKind.Sockets : TransportKind.IoUring,
-                Reactors = 1,
-            }
-        );
+        kind == "sockets"
+            ? TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets, Reactors = 1 })
+            : TransportKinds.UringOrSkip(1, TimeProvider.System);
 
     /// <summary>Sends to an echo that has a plan, and says what came back and how it ended.</summary>
     private static async Task<(byte[] Came, SocketError Error, bool Ended)> CallAsync(

@@ -25,7 +25,7 @@ public sealed class TlsRealTests : IDisposable
         kind switch
         {
             "memory" => MemoryConformanceTests.Start(),
-            "io_uring" => TransportFactory.Create(new TransportSettings { Kind = TransportKind.IoUring, Reactors = 2 }),
+            "io_uring" => TransportKinds.UringOrSkip(2, TimeProvider.System),
             _ => TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets }),
         };
 
