@@ -15,12 +15,10 @@ internal sealed partial class Pool
     private readonly ConcurrentDictionary<string, (ParameterValues Parameters, string? Superuser)> _remembered = new();
     private readonly RequestedParameters?[] _lately = new RequestedParameters?[16];
     private int _nextLately;
-
-    /// <summary>Set last and cleared first: a client that sees it uses <see cref="Own"/> and Initial.</summary>
     private volatile IReadOnlyList<KeyValuePair<string, string>> _welcome = [];
     private volatile ParameterValues _initial = ParameterValues.Empty;
 
-    /// <summary>The parameters that the last server reported at its login. Any thread.</summary>
+    /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Welcome => _welcome;
 
     /// <summary>The settings among them that connect_query has made. Any thread.</summary>
@@ -62,15 +60,11 @@ internal sealed partial class Pool
     )
     {
         Own = own;
-        var kept = Initial;
-        if (!kept.Matches(parameters))
-        {
-            // The remembered parameters rest on an old default: the database was reconfigured.
+        var kept = Initial is var known && known.Matches(parameters) ? known : parameters;
+        // If the database was reconfigured, the remembered parameters rest on an old default.
+        if (!ReferenceEquals(kept, known))
             _remembered.Clear();
-            _initial = kept = parameters;
-        }
-
-        _welcome = welcome;
+        (_initial, _welcome) = (kept, welcome);
         return kept;
     }
 
