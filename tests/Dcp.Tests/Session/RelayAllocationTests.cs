@@ -37,6 +37,11 @@ public sealed class RelayAllocationTests
     /// </summary>
     private const int Allowed = 8 * 1024;
 
+    /// <summary>
+    /// Keys that keep the watch's timers out of a round, and all reads on the standby, on a slow machine too.
+    /// </summary>
+    private const string Patient = "lag_inter=10s reads_wait=30s max_lag=60s";
+
     [Theory]
     [InlineData(1, 1, Protocol.Simple)]
     [InlineData(1, Few, Protocol.Simple)]
@@ -126,7 +131,7 @@ public sealed class RelayAllocationTests
         await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
-            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement lag_inter=1000";
+            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {Patient}";
         var config = Config(hosts, Ports.Free(), poolSize, settings);
         await using Pooler pooler = new(config, transport, NullLogger.Instance);
         await pooler.StartAsync();
