@@ -151,6 +151,41 @@ public sealed class ReadsTests
     }
 
     [Fact]
+    public async Task A_transaction_waits_for_a_paused_replay_but_not_for_one_that_it_holds_up()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
+        await direct.ExecuteAsync("set synchronous_commit = on; create table t  as select 1 a");
+        await using var pooler = await DcpProcess.StartAsync(
+            cluster.Config("reads=declared check_user=postgres max_lag=60s")
+        );
+        await using var client = await pooler.ConnectAsync();
+        await client.ExecuteAsync("begin read only");
+        while (await client.ScalarAsync($"{Where} from t") != "on")
+        {
+            await client.ExecuteAsync("commit");
+            await client.ExecuteAsync("begin read only");
+        }
+
+        var port = await client.ScalarAsync("show port");
+        await using var standby = await cluster
+            .Standbys.Single(one => $"{one.Port}" == port)
+            .ConnectAsync("app", Users.Admin);
+        await standby.ExecuteAsync("select pg_wal_replay_pause()");
+        while (await standby.ScalarAsync("select pg_get_wal_replay_pause_state()") != "paused")
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+        await direct.ExecuteAsync("insert into t values (2)");
+        var waiting = client.ScalarAsync("select max(a) from t");
+        await Task.Delay(300, TestContext.Current.CancellationToken);
+        await standby.ExecuteAsync("select pg_wal_replay_resume()");
+        Assert.Equal("2", await waiting);
+
+        // The transaction has a lock on the table, so the replay stops in front of this one.
+        await direct.ExecuteAsync("alter table t add b int; insert into t values (3)");
+        Assert.Equal("2", await client.ScalarAsync("select max(a) from t"));
+    }
+
+    [Fact]
     public async Task Locks_and_questions_about_the_host_stay_on_the_primary_behind_any_name()
     {
         await using var cluster = await ClusterFixture.StartAsync();

@@ -374,7 +374,7 @@ public sealed class RelayAllocationTests
         }
 
         /// <summary>The host's place in the log, which nothing is written to.</summary>
-        private byte[] Position => Row(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms");
+        private byte[] Position => Row(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms", "f");
 
         private static byte[] Row(params string[] cells)
         {

@@ -118,6 +118,22 @@ public sealed class FreshReadsTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_transaction_does_not_wait_for_a_replay_that_it_may_hold_up()
+    {
+        await using var world = Start("declared", out var standby);
+        var client = Login(world);
+        Assert.Null(client.Ask("begin read only").Error);
+        Assert.Null(client.Ask(Read).Error);
+        Reach(world.Database, 200);
+        standby.Schema.Log = standby.Schema.Log!.Value with { MayBeHeldUp = true };
+        client.Query(Read);
+        world.AdvanceSeconds(0.03);
+        Assert.Null(client.Take().Error);
+        Assert.Null(client.Ask("commit").Error);
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

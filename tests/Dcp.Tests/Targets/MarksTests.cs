@@ -111,7 +111,7 @@ public sealed class MarksTests
     [InlineData("1s", 3000)]
     public void A_primary_says_when_commits_are_on_its_disk(string delay, int milliseconds)
     {
-        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay)!.Value;
+        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay, null)!.Value;
 
         Assert.Equal((0x20ul, 0x10ul, -42L), (position.Position, position.Flushed, position.System));
         Assert.Equal(new Snapshot(5, 9, 2), position.Snapshot);

@@ -139,6 +139,11 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
         var patience = Ticks(mayLeave ? Config.Wait : Config.MostLag);
         var readiness = standby.Freshness.Verdict.IsLate ? Readiness.Behind : ReadinessOf(standby, watch, patience);
 
+        // The replay may wait for this very transaction, and then each moment delays all readers.
+        var isLong = session.Reactor.Now >= _since + Ticks(Config.Wait);
+        if (readiness == Readiness.Soon && isLong && standby.Freshness.Log is { MayBeHeldUp: true })
+            readiness = Readiness.Behind;
+
         // The standby may have restarted with less data, which shows only in an answer after the server's login.
         if (readiness != Readiness.Behind && !server.IsVouchedFor && standby.Freshness.Log is { } log)
         {

@@ -149,8 +149,9 @@ internal sealed class StandbyTransaction(ClientSession session)
 
         // SAVEPOINT, FETCH and SHOW take no snapshot.
         var reads = !isEveryday || facts.Has(TextTraits.Data | TextTraits.Query);
-        Reads |= reads && (ReadsCommitted || !_after.HasSnapshot);
-        _after.HasSnapshot |= runs && facts.Has(TextTraits.Query);
+        // Preparing a statement only takes the snapshot that REPEATABLE READ keeps.
+        Reads |= reads && (ReadsCommitted ? runs : !_after.HasSnapshot);
+        _after.HasSnapshot |= facts.Has(TextTraits.Query);
         _after.IsBound |= runs;
         _after.LeavesState |= runs && (facts.All & ~StateEffects.Passing) != 0;
     }

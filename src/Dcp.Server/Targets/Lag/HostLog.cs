@@ -73,6 +73,9 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
     /// <summary>The position in the last answer. Any thread.</summary>
     internal ulong Replayed => Volatile.Read(ref _replayed);
 
+    /// <summary>The last value of <see cref="LogPosition.MayBeHeldUp"/>. Any thread.</summary>
+    internal bool MayBeHeldUp { get; private set; }
+
     /// <summary>Asks for an answer to a question after this time. Any thread.</summary>
     internal void Want(long after) => Highest.Raise(ref _wanted, after);
 
@@ -132,7 +135,7 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
             Position is not { } before
             || (before.InRecovery, before.Timeline) != (position.InRecovery, position.Timeline);
         var isBack = Silence is not null;
-        (Position, Silence, _refusals) = (position, null, 0);
+        (Position, Silence, _refusals, MayBeHeldUp) = (position, null, 0, position.MayBeHeldUp);
         Volatile.Write(ref _askingSince, None);
         Volatile.Write(ref _replayed, position.Position);
         watch.Learn(this, isNew);

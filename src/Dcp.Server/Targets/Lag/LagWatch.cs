@@ -176,8 +176,9 @@ internal sealed partial class LagWatch
                 !host.CanAsk ? long.MaxValue
                 : host.IsWanted ? now
                 : DueOf(host, now);
+            // The whole question shows why a standby is slow.
             if (due <= now)
-                host.Ask(isWhole: false);
+                host.Ask(isWhole: host.Progress.MissingSince < now - (_patience / 2));
             else
                 next = Math.Min(next, due);
         }

@@ -26,7 +26,10 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
               (SELECT timeline_id FROM pg_catalog.pg_control_checkpoint())))
             ELSE pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_insert_lsn()), 1, 8) END,
           (SELECT system_identifier FROM pg_catalog.pg_control_system()),
-          pg_catalog.current_setting('wal_writer_delay')
+          pg_catalog.current_setting('wal_writer_delay'),
+          CASE WHEN pg_catalog.pg_last_wal_replay_lsn() < pg_catalog.pg_last_wal_receive_lsn() THEN NOT EXISTS(
+            SELECT FROM pg_catalog.pg_stat_activity WHERE backend_type = 'startup' AND coalesce(
+              wait_event_type NOT IN ('Lock', 'BufferPin') AND wait_event NOT LIKE 'RecoveryConflict%', true)) END
         FROM pg_catalog.pg_is_in_recovery() r
         """;
 
@@ -55,6 +58,12 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// <summary>For a primary: maximum time until a commit is on the disk that was confirmed before.</summary>
     internal TimeSpan FlushDelay { get; init; }
 
+    /// <summary>
+    /// A standby's replay waits for a transaction to end. Users outside pg_monitor cannot see that, so for them it is
+    /// true whenever there is something to replay.
+    /// </summary>
+    internal bool MayBeHeldUp { get; init; }
+
     /// <summary>The position in PostgreSQL's format: <c>16/B374D848</c>.</summary>
     internal string Text => $"{Position >> 32:X}/{(uint)Position:X}";
 
@@ -62,7 +71,7 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// <param name="known">The last answer. It has the columns that a short question leaves out.</param>
     internal static LogPosition? Parse(ReadOnlySpan<byte> body, in LogPosition known)
     {
-        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 7))
+        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 8))
             return null;
         var (read, column) = (known, 0);
         foreach (var value in row.Values)
@@ -110,6 +119,7 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
             5 when long.TryParse(cell, CultureInfo.InvariantCulture, out var system) => this with { System = system },
             // "At most three times wal_writer_delay", according to PostgreSQL's documentation.
             6 => this with { FlushDelay = 3 * DelayOf(cell) },
+            7 => this with { MayBeHeldUp = cell is [(byte)'t', ..] },
             _ => null,
         };
 }

@@ -78,7 +78,7 @@ internal static class ScriptedCatalogue
             (log with { Position = log.Flushed }).Text,
             $"{log.Position}:{log.Position}:",
         ];
-        return isWhole ? [.. row, $"{log.Timeline:x}", $"{log.System}", "200ms"] : row;
+        return isWhole ? [.. row, $"{log.Timeline:x}", $"{log.System}", "200ms", log.MayBeHeldUp ? "t" : "f"] : row;
     }
 
     /// <summary>
