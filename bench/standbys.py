@@ -37,7 +37,7 @@ class Pooler(Server):
             out.write("[databases]\n" + "".join(f"{database} = {entry}\n" for database in entries))
             out.write(
                 f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 16\n"
-                "admin_users = postgres\n")
+                "max_client_conn = 1000\nadmin_users = postgres\n")
         super().__init__([program, "serve", "-q", file], port, os.path.join(directory, f"{name}.log"))
 
     def places(self):
