@@ -222,7 +222,7 @@ internal sealed partial class ClientSession : IDisposable
         Subscription is not null
         || StartupValues is { AreLost: true }
         || UsedStatements is { Loans.View: not StatementViewState.Closed }
-        || Lease.IsUntried
+        || (Lease.IsUntried && Pool!.Settings.RunsUnbegun)
         || Recording is not null
         || Pool!.RunsAgain;
 
