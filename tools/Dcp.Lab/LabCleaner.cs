@@ -45,15 +45,7 @@ internal static class LabCleaner
             }
         }
 
-        try
-        {
-            Directory.Delete(LabDirectory.Parent);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Another lab uses it, or has just removed it.
-        }
-
+        // The parent directory stays, even if it is empty: another lab may be about to create its own there.
         return ended.Count;
     }
 

@@ -10,7 +10,7 @@ internal sealed partial class LabDirectory
     /// <summary>Set for every process of a lab, so that they are found whatever happened to their files.</summary>
     internal const string Marker = "DCP_LAB";
 
-    internal const string Parent = "/run/dcp-lab";
+    private const string Parent = "/run/dcp-lab";
 
     /// <exception cref="ClusterInputException">The name would not do as the name of a directory.</exception>
     internal LabDirectory(string name)
