@@ -43,10 +43,7 @@ internal sealed class ProcFiles(string root = "/proc")
     public IReadOnlyList<int> Children(int pid)
     {
         List<int> children = [];
-        var tasks = Path.Combine(root, $"{pid}/task");
-        if (!Directory.Exists(tasks))
-            return children;
-        foreach (var task in Directory.EnumerateDirectories(tasks))
+        foreach (var task in Threads(pid))
         {
             var text = ReadText(Path.Combine(task, "children"));
             foreach (
@@ -123,6 +120,19 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     private static long Number(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
+
+    private string[] Threads(int pid)
+    {
+        try
+        {
+            return Directory.GetDirectories(Path.Combine(root, $"{pid}/task"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The process may end at any moment, also after a check that it exists.
+            return [];
+        }
+    }
 
     private string? ReadText(string path)
     {
