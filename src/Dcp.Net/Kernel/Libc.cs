@@ -49,6 +49,10 @@ internal static unsafe partial class Libc
         long size
     );
 
+    /// <summary>A system call that the C library has no function for, and that may take time.</summary>
+    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
+    internal static partial long Call(long number, long first, long second, long third, long fourth, long fifth);
+
     /// <summary>For a socket that does not block.</summary>
     [LibraryImport("libc", EntryPoint = "accept4", SetLastError = true)]
     internal static partial int Accept(int fd, byte* address, uint* length, int flags);

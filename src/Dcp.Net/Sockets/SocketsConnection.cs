@@ -8,7 +8,7 @@ namespace Dcp.Net.Sockets;
 
 /// <summary>
 /// A socket that does not block. The reactor calls <see cref="Work"/> when an operation is possible or a result has to
-/// be reported. Sends wait for that too, because each wakes a process that may take the core in the middle of a turn.
+/// be reported. Before that, it may send the output of several connections in a <see cref="SendBatch"/>.
 /// </summary>
 internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
 {
@@ -98,7 +98,12 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
     internal void Work()
     {
         _isDeferred = false;
-        Send();
+        while (HasUnsent(out var data, out var length))
+        {
+            var count = (int)Libc.Send(_fd, data, (nuint)length, SendFlags);
+            Sent(count < 0 ? -Marshal.GetLastPInvokeError() : count);
+        }
+
         if (IsSent || (_released && _sending is not null))
         {
             if (_stopping || CanReceive)
@@ -123,6 +128,26 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
         {
             ReceiveSome();
         }
+    }
+
+    /// <summary>True if these bytes can be sent now.</summary>
+    internal bool HasUnsent(out byte* data, out int length)
+    {
+        var has = _sending is not null && !IsSent && _writable && !_released;
+        data = has ? _sending!.Address + _sendStart : null;
+        length = _sendEnd - _sendStart;
+        return has;
+    }
+
+    /// <summary>Notes the result of sending them: a number of bytes, or a negative errno.</summary>
+    internal void Sent(int result)
+    {
+        if (result >= 0)
+            _sendStart += result;
+        else if (result == -Errno.Again)
+            _writable = false;
+        else
+            _sendError = Errno.ToSocketError(-result);
     }
 
     private protected override void StartReceive()
@@ -231,20 +256,6 @@ internal sealed unsafe class SocketsConnection : Connection, IReadyHandler
 
         if (CanReceive)
             Defer();
-    }
-
-    private void Send()
-    {
-        while (_sending is not null && !IsSent && _writable && !_released)
-        {
-            var count = (int)Libc.Send(_fd, _sending.Address + _sendStart, (nuint)(_sendEnd - _sendStart), SendFlags);
-            if (count >= 0)
-                _sendStart += count;
-            else if (Marshal.GetLastPInvokeError() is var errno and not Errno.Again)
-                _sendError = Errno.ToSocketError(errno);
-            else
-                _writable = false;
-        }
     }
 
     private void ReportSent()

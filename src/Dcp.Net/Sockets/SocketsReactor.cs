@@ -15,6 +15,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     internal const int BufferSize = 32 * 1024;
 
     private readonly Epoll _epoll = new();
+    private readonly SendBatch _batch = new();
     private readonly SlotTable<IReadyHandler> _slots = new();
     private List<SocketsConnection> _deferred = new(64);
     private List<SocketsConnection> _working = new(64);
@@ -64,6 +65,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     public override void Dispose()
     {
         _epoll.Dispose();
+        _batch.Dispose();
         NativeMemory.Free(Buffer);
         base.Dispose();
     }
@@ -107,6 +109,7 @@ internal sealed unsafe class SocketsReactor : KernelReactor
     private void RunDeferred()
     {
         (_working, _deferred) = (_deferred, _working);
+        _batch.Run(_working);
         foreach (var connection in _working)
             connection.Work();
         _working.Clear();
