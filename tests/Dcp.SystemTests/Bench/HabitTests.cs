@@ -50,14 +50,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         const string sql = "do $$ begin execute 'select ' || (random() * 9)::int; end $$";
         var database = await postgres.CreateDatabaseAsync();
         await using CountingRelay relay = new(postgres.Port);
-        var config = PoolerConfig.For(
-            postgres.Server,
-            ("default_pool_size", 1),
-            (PoolerConfig.AuditDelay, 3600),
-            ("server_tls_sslmode", "disable")
-        );
-        config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
-        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var pooler = await DcpProcess.StartAsync(OneServerBehind(relay, database));
         foreach (var user in (string[])[Users.Admin, Users.Trust])
         {
             await using var client = await pooler.ConnectAsync(database, user);
@@ -84,16 +77,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         }
 
         await using CountingRelay relay = new(postgres.Port);
-
-        // A server that was idle is asked for a sign of life, whose answer would look like the end of a round trip.
-        var config = PoolerConfig.For(
-            postgres.Server,
-            ("default_pool_size", 1),
-            (PoolerConfig.AuditDelay, 3600),
-            ("server_tls_sslmode", "disable")
-        );
-        config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
-        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var pooler = await DcpProcess.StartAsync(OneServerBehind(relay, database));
         var script = Path.Combine(pooler.Directory, "habit.sql");
         await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
 
@@ -123,5 +107,19 @@ public sealed class HabitTests(PostgresFixture postgres)
         const int all = Clients * Units;
         Assert.InRange(roundTrips, all, (s_most[name].RoundTrips * all) + AtFirst);
         Assert.InRange(statements, all, (s_most[name].Statements * all) + (4 * AtFirst));
+    }
+
+    private PoolerConfig OneServerBehind(CountingRelay relay, string database)
+    {
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 1),
+            (PoolerConfig.AuditDelay, 3600),
+            ("server_tls_sslmode", "disable")
+        );
+
+        // A server that was idle is asked for a sign of life, whose answer would look like the end of a round trip.
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
+        return config;
     }
 }
