@@ -6,7 +6,7 @@ namespace Dcp.Tests.Config;
 /// <summary>An operator takes <c>reads</c> back, and writes must stay on the primary.</summary>
 public sealed class ReadsOffTests
 {
-    private const string Page = "docs/reads.md";
+    private const string Page = "docs/read-write-splitting.md";
 
     [Theory]
     [InlineData("reads=off")]

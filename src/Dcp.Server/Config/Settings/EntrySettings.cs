@@ -46,7 +46,7 @@ internal static class EntrySettings
             s => s.RetryTransactions,
             (s, v) => s with { RetryTransactions = v },
             "How often a whole transaction that failed with 40001 runs again before its client gets the "
-                + "error (0): see docs/retry.md."
+                + "error (0): see docs/retries.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "retry_drained",
@@ -54,7 +54,7 @@ internal static class EntrySettings
             (s, v) => s with { RunsDrained = v, RunsUnbegun = v },
             "A request that a draining CockroachDB node has not begun runs on another node (1 with "
                 + "flavor=cockroachdb). 0 also leaves the error to a client whose server ended while idle, on "
-                + "any database: see docs/retry.md."
+                + "any database: see docs/retries.md."
         ).PerDatabase(),
         new SwitchSetting(
             "move_sessions",

@@ -219,7 +219,7 @@ internal static class NetworkSettings
             s => s.AcceptProxyFrom,
             (s, v) => s with { AcceptProxyFrom = v },
             "Addresses of load balancers that send the client's own address in a PROXY header, version 1 or 2. "
-                + "Logins from them without a header, and headers from elsewhere, are refused. See docs/balancing.md."
+                + "Logins from them without a header, and headers from elsewhere, are refused. See docs/load-balancing.md."
         ),
         new TypedSetting<int>(
             "pkt_buf = 4096",

@@ -288,7 +288,7 @@ internal static class PoolSettings
             s => s.RetrySerialization,
             (s, v) => s with { RetrySerialization = v },
             "How often a single statement that failed with 40001 runs again before its client gets the "
-                + "error: see docs/retry.md."
+                + "error: see docs/retries.md."
         ).PerDatabase(),
         new TypedSetting<int>(
             "scram_iterations = 4096",

@@ -119,7 +119,7 @@ internal static class DatabaseKeys
             "load_balance_hosts",
             Kinds.LoadBalanceHosts,
             (d, v) => d with { LoadBalanceHosts = v },
-            "How one of several hosts is chosen for a new server (round-robin): see docs/balancing.md."
+            "How one of several hosts is chosen for a new server (round-robin): see docs/load-balancing.md."
         ),
         Key(
             "target_session_attrs",

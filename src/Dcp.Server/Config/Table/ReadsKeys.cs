@@ -22,7 +22,7 @@ internal static class ReadsKeys
             (r, v) => r with { Mode = v, IsSwitchedOff = v == ReadsMode.Off },
             "Sends reads to standbys and everything else to the primary: "
                 + "`declared` takes transactions and sessions that are declared read-only, `statement` also single "
-                + "statements that only read (off). See docs/reads.md."
+                + "statements that only read (off). See docs/read-write-splitting.md."
         ),
         Key(
             "reads_consistency",
