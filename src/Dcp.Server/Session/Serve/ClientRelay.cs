@@ -121,22 +121,21 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                 return step;
         }
 
-        var input = client.Input;
-        var sent = 0;
-        var at = 0;
+        RelayCursor cursor = new(client.Input, server?.Connection);
         var result = RelayStep.NeedInput;
-        while (at < input.Length || InBodyless)
+        while (cursor.HasMore || InBodyless)
         {
+            var rest = cursor.Rest;
             if (_scanner.AtBoundary && _refusing == Refusing.Nothing)
             {
                 result = isExchange
-                    ? MayFollow(server!, gears, input[at])
-                    : GearOf(server, gears, input[at..], isAlone: at == 0);
+                    ? MayFollow(server!, gears, rest[0])
+                    : GearOf(server, gears, rest, isAlone: cursor.Position == 0);
                 if (result != RelayStep.NeedInput || gears is { NeedsMore: true })
                     break;
-                if (statements is not null && IsAboutStatements(input[at]))
+                if (statements is not null && IsAboutStatements(rest[0]))
                 {
-                    var taken = Take(server, statements, gears, input, ref sent, ref at, out result);
+                    var taken = Take(server, statements, gears, ref cursor, out result);
                     if (taken == Taken.Not || result != RelayStep.NeedInput)
                         break;
                     if (taken == Taken.Whole)
@@ -144,27 +143,25 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                 }
             }
 
-            if (_scanner.TryWhole(input[at..], out var total))
+            if (_scanner.TryWhole(rest, out var total))
             {
-                var body = input.Slice(at + MessageScanner.HeaderSize, _scanner.BodyLength);
+                var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
                 result = Decide(_scanner.Type, body, server, statements, gears);
                 if (result is not (RelayStep.NeedInput or RelayStep.Refused))
                     break;
-                if (!_forwarding)
-                    sent = Forward(input[sent..at], server, at + total);
-                at += total;
+                Advance(ref cursor, total);
                 if (result == RelayStep.Refused)
                     break;
                 continue;
             }
 
-            result = Split(server, statements, gears, input, ref sent, ref at);
+            result = Split(server, statements, gears, ref cursor);
             if (result != RelayStep.NeedInput)
                 break;
         }
 
-        Forward(input[sent..at], server, at);
-        client.Consume(at);
+        cursor.Flush();
+        client.Consume(cursor.Position);
         return result;
     }
 
@@ -207,11 +204,12 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
         return isPart ? RelayStep.NeedInput : RelayStep.NeedAnswers;
     }
 
-    private static int Forward(ReadOnlySpan<byte> bytes, ServerConnection? server, int next)
+    private readonly void Advance(ref RelayCursor cursor, int count)
     {
-        if (!bytes.IsEmpty)
-            server!.Connection!.Write(bytes);
-        return next;
+        if (_forwarding)
+            cursor.Pass(count);
+        else
+            cursor.Drop(count);
     }
 
     /// <summary>Handles the next part of a message that is not complete in the input.</summary>
@@ -219,24 +217,20 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
         ServerConnection? server,
         StatementRelay? statements,
         Gearbox? gears,
-        ReadOnlySpan<byte> input,
-        ref int sent,
-        ref int at
+        ref RelayCursor cursor
     )
     {
-        switch (_scanner.Next(input[at..], out var taken))
+        switch (_scanner.Next(cursor.Rest, out var taken))
         {
             case ScanResult.BadLength:
                 // Closed without an error message, as in PostgreSQL: such a client could not read one either.
                 return RelayStep.BadLength;
             case ScanResult.NeedHeader:
                 // The scanner keeps this part of a header, which is sent only when the whole header is known.
-                sent = Forward(input[sent..at], server, at + taken);
-                at += taken;
+                cursor.Drop(taken);
                 return RelayStep.NeedInput;
             case ScanResult.Header:
-                sent = Forward(input[sent..at], server, at + taken);
-                at += taken;
+                cursor.Drop(taken);
                 var step = Decide(_scanner.Type, default, server, statements, gears);
                 if (step is not (RelayStep.NeedInput or RelayStep.Refused))
                     _headerHeld = true;
@@ -245,11 +239,8 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                 return step;
             default:
                 if (_forwarding)
-                    gears?.PassesPart(input.Slice(at, taken));
-
-                at += taken;
-                if (!_forwarding)
-                    sent = at;
+                    gears?.PassesPart(cursor.Rest[..taken]);
+                Advance(ref cursor, taken);
                 return RelayStep.NeedInput;
         }
     }

@@ -116,40 +116,40 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         Queries = Transactions = 0;
         _statements = statements;
         _isExchange = isExchange;
-        var input = server.Connection!.Input;
-        var sent = 0;
-        var at = 0;
+        RelayCursor cursor = new(server.Connection!.Input, client);
         var result = RelayStep.NeedInput;
         if (server.Replies.HasMade)
-            AnswerMade(server, client, input, ref sent, at);
-        while (result == RelayStep.NeedInput && (at < input.Length || InBodyless))
+            AnswerMade(server, client, ref cursor);
+        while (result == RelayStep.NeedInput && (cursor.HasMore || InBodyless))
         {
-            if (_scanner.TryWhole(input[at..], out var total))
+            var rest = cursor.Rest;
+            if (_scanner.TryWhole(rest, out var total))
             {
-                var body = input.Slice(at + MessageScanner.HeaderSize, _scanner.BodyLength);
+                var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
                 result = Take(server, (BackendCode)_scanner.Type, body, ref parameters);
                 if (result == RelayStep.OutOfStep)
                     break;
-                if (!_passes)
+                if (_passes)
                 {
-                    client.Write(input[sent..at]);
-                    Rewrite(server, client, (BackendCode)_scanner.Type, body);
-                    sent = at + total;
+                    cursor.Pass(total);
                 }
-
-                at += total;
+                else
+                {
+                    cursor.Drop(total);
+                    Rewrite(server, client, (BackendCode)_scanner.Type, body);
+                }
             }
             else
             {
-                result = Split(server, client, input, ref sent, ref at, ref parameters);
+                result = Split(server, client, ref cursor, ref parameters);
             }
 
             if (server.Replies.HasMade)
-                AnswerMade(server, client, input, ref sent, at);
+                AnswerMade(server, client, ref cursor);
         }
 
-        client.Write(input[sent..at]);
-        server.Connection.Consume(at);
+        cursor.Flush();
+        server.Connection.Consume(cursor.Position);
         return result;
     }
 
@@ -183,27 +183,21 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     private RelayStep Split(
         ServerConnection server,
         Connection client,
-        ReadOnlySpan<byte> input,
-        ref int sent,
-        ref int at,
+        ref RelayCursor cursor,
         ref ParameterValues parameters
     )
     {
-        var result = _scanner.Next(input[at..], out var taken);
+        var result = _scanner.Next(cursor.Rest, out var taken);
         switch (result)
         {
             case ScanResult.BadLength:
                 Violation = "invalid message length from server";
                 return RelayStep.OutOfStep;
             case ScanResult.NeedHeader:
-                client.Write(input[sent..at]);
-                at += taken;
-                sent = at;
+                cursor.Drop(taken);
                 return RelayStep.NeedInput;
             case ScanResult.Header:
-                client.Write(input[sent..at]);
-                at += taken;
-                sent = at;
+                cursor.Drop(taken);
                 var code = (BackendCode)_scanner.Type;
                 _collecting =
                     MustBeWhole(server, code, _scanner.BodyLength)
@@ -221,11 +215,12 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             default:
                 if (result == ScanResult.Complete)
                     MayInsert = true;
-                var part = input.Slice(at, taken);
-                at += taken;
+                var part = cursor.Rest[..taken];
                 // If the beginning of a message was not for the client, its rest is not either.
                 if (_collecting || !_passes)
-                    sent = at;
+                    cursor.Drop(taken);
+                else
+                    cursor.Pass(taken);
                 if (!_collecting)
                     return RelayStep.NeedInput;
                 return Collect(server, client, part, ref parameters);
@@ -378,12 +373,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// <summary>
     /// Sends the answers that dcp gives itself, when their turn has come, before the server's next reply.
     /// </summary>
-    private void AnswerMade(ServerConnection server, Connection client, ReadOnlySpan<byte> input, ref int sent, int at)
+    private void AnswerMade(ServerConnection server, Connection client, ref RelayCursor cursor)
     {
         while (_scanner.HeaderFilled < MessageScanner.HeaderSize && server.Replies.TryTakeMade(out var reply))
         {
-            client.Write(input[sent..at]);
-            sent = at;
+            cursor.Flush();
             client.Write([(byte)reply, 0, 0, 0, 4]);
             EndedWithError = false;
         }

@@ -31,14 +31,12 @@ internal partial struct ClientRelay
         ServerConnection? server,
         StatementRelay statements,
         Gearbox? gears,
-        ReadOnlySpan<byte> input,
-        ref int sent,
-        ref int at,
+        ref RelayCursor cursor,
         out RelayStep step
     )
     {
         step = RelayStep.NeedInput;
-        var rest = input[at..];
+        var rest = cursor.Rest;
         var isQuery = rest[0] == (byte)FrontendCode.Query;
         if (rest.Length < MessageScanner.HeaderSize)
             return Taken.Not;
@@ -46,7 +44,7 @@ internal partial struct ClientRelay
         if (length < 4 || length > maxLength)
             return Taken.AsAnyOther;
         if (isQuery)
-            return TakeDeallocation(server, statements, gears!, input, length, ref sent, ref at, out step);
+            return TakeDeallocation(server, statements, gears!, length, ref cursor, out step);
         var type = (FrontendCode)rest[0];
         var whole = length < rest.Length;
         var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
@@ -64,18 +62,18 @@ internal partial struct ClientRelay
         if (head.IsPortal || isOdd || server is { Replies.IsIgnoring: true })
             return Taken.AsAnyOther;
         if (type == FrontendCode.Parse && !whole && LongText.Takes(head.Name, length, hasServer: server is not null))
-            return TakeLong(server, input, body, length, ref sent, ref at, out step);
+            return TakeLong(body, length, ref cursor, out step);
         step = RelayStep.NeedServer;
         if (server is null)
             return Taken.Not;
         step = RelayStep.NeedInput;
         var afterName = body[head.NameEnd..];
-        sent = Forward(input[sent..at], server, at);
+        cursor.Flush();
         var facts = type == FrontendCode.Parse ? gears!.InFront(whole ? afterName : default) : default;
         if (type == FrontendCode.Parse && statements.RefusalOf(server, afterName, facts) is { } refusal)
         {
             RefusedRequest.SendParse(server, refusal);
-            return PassOver(rest, whole, length, ref sent, ref at);
+            return PassOver(length, ref cursor);
         }
 
         if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
@@ -90,10 +88,10 @@ internal partial struct ClientRelay
         if (type == FrontendCode.Bind && statements.IsChanged(server, head.Name))
         {
             RefusedRequest.SendBind(server, StatementErrors.Changed);
-            return PassOver(rest, whole, length, ref sent, ref at);
+            return PassOver(length, ref cursor);
         }
 
-        Replace(server, statements, gears, head, rest, length, ref sent, ref at);
+        Replace(server, statements, gears!, head, length, ref cursor);
         return Taken.Whole;
     }
 
@@ -105,22 +103,18 @@ internal partial struct ClientRelay
 
     /// <summary>Begins to collect a Parse that is longer than the input holds.</summary>
     private Taken TakeLong(
-        ServerConnection? server,
-        ReadOnlySpan<byte> input,
         ReadOnlySpan<byte> body,
         int length,
-        ref int sent,
-        ref int at,
+        ref RelayCursor cursor,
         out RelayStep step
     )
     {
         step = RelayStep.NeedInput;
         if (length > StatementLimits.Longest)
             return Refuse(StatementLimits.TooLong, out step);
-        Forward(input[sent..at], server, at);
         _long = new LongText(length - 4);
         _long.Add(body);
-        sent = at = input.Length;
+        cursor.Drop(cursor.Rest.Length);
         return Taken.Whole;
     }
 
@@ -129,47 +123,46 @@ internal partial struct ClientRelay
         ServerConnection? server,
         StatementRelay statements,
         Gearbox gears,
-        ReadOnlySpan<byte> input,
         int length,
-        ref int sent,
-        ref int at,
+        ref RelayCursor cursor,
         out RelayStep step
     )
     {
         step = RelayStep.NeedInput;
-        var rest = input[at..];
+        var rest = cursor.Rest;
         if (server is null || length >= rest.Length || server.Replies.IsIgnoring)
             return Taken.AsAnyOther;
         var sql = rest[MessageScanner.HeaderSize..(length + 1)];
         if (gears.InFront(sql).Details?.Deallocates is not { } name)
             return Taken.AsAnyOther;
-        sent = Forward(input[sent..at], server, at);
+        cursor.Flush();
         if (statements.DependsOnAnswers(server, FrontendCode.Close, name, default))
         {
             step = RelayStep.NeedAnswers;
             return Taken.Not;
         }
 
-        return statements.Deallocate(server, name) ? PassOver(rest, true, length, ref sent, ref at) : Taken.AsAnyOther;
+        return statements.Deallocate(server, name) ? PassOver(length, ref cursor) : Taken.AsAnyOther;
     }
 
     /// <summary>Drops the message, so that the server receives nothing of it.</summary>
-    private Taken PassOver(ReadOnlySpan<byte> rest, bool whole, int length, ref int sent, ref int at)
+    private Taken PassOver(int length, ref RelayCursor cursor)
     {
-        if (whole)
-        {
-            at += length + 1;
-        }
-        else
-        {
-            _scanner.Next(rest, out var taken);
-            _scanner.Next(rest[taken..], out _);
-            _forwarding = false;
-            at += rest.Length;
-        }
-
-        sent = at;
+        cursor.Drop(Arrived(cursor.Rest, length, forwardsRest: false));
         return Taken.Whole;
+    }
+
+    /// <summary>
+    /// The number of bytes of the message that have arrived. If more will follow, the scanner is set to stream them.
+    /// </summary>
+    private int Arrived(ReadOnlySpan<byte> rest, int length, bool forwardsRest)
+    {
+        if (length < rest.Length)
+            return length + 1;
+        _scanner.Next(rest, out var taken);
+        _scanner.Next(rest[taken..], out _);
+        _forwarding = forwardsRest;
+        return rest.Length;
     }
 
     /// <summary>
@@ -178,18 +171,17 @@ internal partial struct ClientRelay
     private void Replace(
         ServerConnection server,
         StatementRelay statements,
-        Gearbox? gears,
+        Gearbox gears,
         in StatementHead head,
-        ReadOnlySpan<byte> rest,
         int length,
-        ref int sent,
-        ref int at
+        ref RelayCursor cursor
     )
     {
+        var rest = cursor.Rest;
         var whole = length < rest.Length;
         var type = (FrontendCode)rest[0];
         var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
-        gears!.Prepares(type, body);
+        gears.Prepares(type, body);
         var drops = false;
         ReadOnlySpan<byte> name = default;
         switch (type)
@@ -212,6 +204,7 @@ internal partial struct ClientRelay
                 break;
         }
 
+        var replaced = 0;
         if (!name.IsEmpty)
         {
             var output = server.Connection!;
@@ -221,24 +214,13 @@ internal partial struct ClientRelay
             output.Write(header);
             output.Write(body[..head.NameStart]);
             output.Write(name);
-            sent = at + MessageScanner.HeaderSize + head.NameEnd - 1;
+            replaced = MessageScanner.HeaderSize + head.NameEnd - 1;
         }
 
-        if (whole)
-        {
-            at += length + 1;
-        }
-        else
-        {
-            // The rest of the message is streamed.
-            _scanner.Next(rest, out var taken);
-            _scanner.Next(rest[taken..], out _);
-            _forwarding = true;
-            at += rest.Length;
-        }
-
-        if (drops)
-            sent = at;
+        var arrived = Arrived(rest, length, forwardsRest: true);
+        var dropped = drops ? arrived : replaced;
+        cursor.Drop(dropped);
+        cursor.Pass(arrived - dropped);
     }
 
     /// <summary>
