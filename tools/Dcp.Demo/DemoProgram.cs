@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Report;

@@ -11,11 +11,11 @@ public sealed class ArchiveTests
         cd "$1"
         cp -r package packaging docs LICENSE CHANGELOG.md Directory.Build.props Directory.Packages.props "$2"
         cd "$2"
-        mkdir -p artifacts/bin src/Dcp/obj/Release
+        mkdir -p artifacts/bin tools/Dcp.Tools/obj/Release
         printf '#!/bin/sh\n' | tee dcp >artifacts/bin/dcp
         chmod 755 dcp artifacts/bin/dcp
         echo native >artifacts/dcp.stamp
-        touch src/Dcp/obj/Release/dcp.ilc.rsp
+        touch tools/Dcp.Tools/obj/Release/dcp.ilc.rsp
         ./package tar
         """;
 

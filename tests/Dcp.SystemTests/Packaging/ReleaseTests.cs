@@ -54,11 +54,11 @@ public sealed class ReleaseTests
             checkout,
             """
             git tag v1.2.3
-            mkdir -p artifacts/bin src/Dcp/obj/Release
+            mkdir -p artifacts/bin tools/Dcp.Tools/obj/Release
             printf '#!/bin/sh\n' >artifacts/bin/dcp
             printf '#!/bin/sh\necho native >artifacts/dcp.stamp\n' >dcp
             chmod 755 dcp artifacts/bin/dcp
-            printf -- '-r:/packages/npgsql/10.0.3/lib/%s\n' one.dll two.dll >src/Dcp/obj/Release/dcp.ilc.rsp
+            printf -- '-r:/packages/npgsql/10.0.3/lib/%s\n' one.dll two.dll >tools/Dcp.Tools/obj/Release/dcp.ilc.rsp
             ./package sbom chart >/dev/null
             cd artifacts/packages
             sha256sum --check --quiet SHA256SUMS

@@ -1,4 +1,5 @@
 using Dcp.SystemTests.Support;
+using Dcp.Terminal;
 using Dcp.Workload;
 
 namespace Dcp.SystemTests.Workload;

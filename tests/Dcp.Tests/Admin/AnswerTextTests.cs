@@ -1,4 +1,4 @@
-using Dcp.Admin;
+using Dcp.Cli.Admin;
 using Dcp.Client;
 using Dcp.Wire;
 

@@ -1,5 +1,6 @@
-using Dcp.Admin;
+using Dcp.Cli.Admin;
 using Dcp.Client;
+using Dcp.Terminal;
 using Dcp.Workload;
 
 namespace Dcp.Tests.Admin;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Dcp.Admin;
+using Dcp.Cli.Admin;
 using Dcp.Client;
 using Dcp.Tests.Config;
 

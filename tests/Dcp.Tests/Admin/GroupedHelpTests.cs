@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Dcp.Commands;
+using Dcp.Cli.Commands;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Admin;
 
@@ -12,7 +13,7 @@ public sealed class GroupedHelpTests
 
         Assert.All(text.Split('\n'), line => Assert.InRange(line.Length, 0, 100));
         Assert.StartsWith("  serve ", text.Split("Run a pooler:\n")[1], StringComparison.Ordinal);
-        foreach (var command in DcpCommand.Create().Subcommands.Where(command => !command.Hidden))
+        foreach (var command in DcpCommand.Create(ToolCommands.Create()).Subcommands.Where(command => !command.Hidden))
             Assert.Single(text.Split('\n'), line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal));
         Assert.DoesNotContain("PGPASSWORD", text, StringComparison.Ordinal);
     }
@@ -24,7 +25,7 @@ public sealed class GroupedHelpTests
     private static string Run(params string[] args)
     {
         using StringWriter output = new() { NewLine = "\n" };
-        var root = DcpCommand.Create();
+        var root = DcpCommand.Create(ToolCommands.Create());
         GroupedHelp.AddTo(root);
         root.Parse(args).Invoke(new InvocationConfiguration { Output = output });
         return output.ToString();

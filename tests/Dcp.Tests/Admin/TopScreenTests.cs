@@ -1,4 +1,4 @@
-using Dcp.Top;
+using Dcp.Cli.Top;
 
 namespace Dcp.Tests.Admin;
 

@@ -1,8 +1,8 @@
-using Dcp.Net.Memory;
 using Dcp.Server.Cluster;
 using Dcp.Server.Cluster.Budgets;
 using Dcp.Server.Cluster.Protocol;
 using Dcp.Server.Metrics;
+using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Cluster;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Dcp.Commands;
+using Dcp.Cli.Commands;
 
 namespace Dcp.Tests.Config;
 

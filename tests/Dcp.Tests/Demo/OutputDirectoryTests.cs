@@ -1,4 +1,5 @@
 using Dcp.Demo;
+using Dcp.Terminal;
 using Dcp.Tests.Report;
 using Dcp.Workload;
 using Dcp.Workload.Report;

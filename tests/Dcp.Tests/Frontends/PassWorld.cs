@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Frontends;
 using Dcp.Server.Hosting;
+using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Frontends;

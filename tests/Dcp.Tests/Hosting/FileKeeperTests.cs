@@ -1,4 +1,4 @@
-using Dcp.Commands;
+using Dcp.Cli.Commands;
 
 namespace Dcp.Tests.Hosting;
 

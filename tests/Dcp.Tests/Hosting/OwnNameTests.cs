@@ -1,4 +1,4 @@
-using Dcp.Commands;
+using Dcp.Cli.Commands;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Tests.Hosting;

@@ -1,4 +1,5 @@
-using Dcp.Commands;
+using Dcp.Cli;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Hosting;
 
@@ -35,10 +36,7 @@ public sealed class ToolsProgramTests
         );
     }
 
-    /// <summary>The whole program has every verb that the other one leaves to it.</summary>
     [Fact]
-    public void Every_verb_of_the_tools_is_in_the_whole_program() =>
-        Assert.All(DcpCommand.Create().Subcommands.Where(verb => ToolsProgram.VerbOf([verb.Name]) is not null), verb =>
-            Assert.DoesNotContain("dcp-tools", verb.Description, StringComparison.Ordinal)
-        );
+    public void Every_command_of_the_tools_has_a_placeholder() =>
+        Assert.Equal(ToolCommands.Create().Select(verb => verb.Name), ToolsProgram.Placeholders().Select(verb => verb.Name));
 }

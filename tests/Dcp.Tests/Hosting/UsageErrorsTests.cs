@@ -1,4 +1,5 @@
-using Dcp.Commands;
+using Dcp.Cli.Commands;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Hosting;
 
@@ -31,7 +32,7 @@ public sealed class UsageErrorsTests
         "dcp: name a configuration file or a database's URL, or set DATABASE_URL\nSee 'dcp serve --help'.\n"
     )]
     public void Says_what_is_wrong_and_where_to_read_on(string line, string expected) =>
-        Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create().Parse(line.Split(' '))));
+        Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '))));
 
     [Theory]
     [InlineData("", true)]
@@ -41,6 +42,6 @@ public sealed class UsageErrorsTests
     public void A_command_line_without_a_verb_shows_the_help(string line, bool expected) =>
         Assert.Equal(
             expected,
-            UsageErrors.AskForHelp(DcpCommand.Create().Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
+            UsageErrors.AskForHelp(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
         );
 }

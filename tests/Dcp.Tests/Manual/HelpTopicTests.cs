@@ -1,5 +1,6 @@
-using Dcp.Commands;
-using Dcp.Manual;
+using Dcp.Cli.Commands;
+using Dcp.Cli.Manual;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Manual;
 
@@ -32,7 +33,7 @@ public sealed class HelpTopicTests
     [Theory]
     [InlineData("help", "serve")]
     [InlineData("serve", "pool-size")]
-    public void Commands_are_no_topic(params string[] args) => Assert.Empty(HelpTopic.Find(DcpCommand.Create(), args));
+    public void Commands_are_no_topic(params string[] args) => Assert.Empty(HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), args));
 
     [Fact]
     public void Unknown_words_lead_to_the_list_of_pages() =>
@@ -76,5 +77,5 @@ public sealed class HelpTopicTests
     }
 
     private static string Help(string topic) =>
-        PageText.Of(HelpTopic.Find(DcpCommand.Create(), ["help", .. topic.Split(' ')]), 80, isStyled: false);
+        PageText.Of(HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), ["help", .. topic.Split(' ')]), 80, isStyled: false);
 }

@@ -1,18 +1,19 @@
-using Dcp.Commands;
-using Dcp.Manual;
+using Dcp.Cli.Commands;
+using Dcp.Cli.Manual;
 using Dcp.Server.Config.Table;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Manual;
 
 public sealed class ManualTests
 {
-    private static readonly string s_program = ProgramPage.Write(DcpCommand.Create());
+    private static readonly string s_program = ProgramPage.Write(DcpCommand.Create(ToolCommands.Create()));
     private static readonly string s_configuration = ConfigurationPage.Write();
 
     [Fact]
     public void Every_command_is_in_the_manual_and_none_that_is_hidden()
     {
-        var commands = DcpCommand.Create().Subcommands;
+        var commands = DcpCommand.Create(ToolCommands.Create()).Subcommands;
 
         Assert.All(commands, command =>
             Assert.Equal(!command.Hidden, s_program.Contains($".SS \"dcp {command.Name}", StringComparison.Ordinal))

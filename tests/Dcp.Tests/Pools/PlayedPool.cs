@@ -1,7 +1,7 @@
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Pools;
 

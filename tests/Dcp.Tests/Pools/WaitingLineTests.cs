@@ -1,6 +1,6 @@
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Pools;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Simulation;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 using Dcp.Tests.Config;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;

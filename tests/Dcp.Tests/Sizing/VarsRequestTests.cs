@@ -1,8 +1,8 @@
 using System.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Sizing;
 using Dcp.Server.Targets;
+using Dcp.Simulation;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Sizing;

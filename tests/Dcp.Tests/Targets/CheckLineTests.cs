@@ -1,7 +1,7 @@
 using System.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Targets;
 using Dcp.Server.Targets.Checks;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Targets;
 

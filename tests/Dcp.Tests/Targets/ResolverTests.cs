@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Targets;

@@ -1,7 +1,7 @@
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 using Dcp.Wire.Authentication;
 

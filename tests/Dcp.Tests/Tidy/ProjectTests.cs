@@ -21,10 +21,9 @@ public sealed class ProjectTests
         );
 
     [Fact]
-    public void Only_the_command_line_uses_the_tools() =>
+    public void Production_code_does_not_use_the_tools() =>
         Repository.AssertNone(
             from project in ArchitectureMap.Projects
-            where project.Key != "Dcp"
             from used in project.Value.Intersect(ArchitectureMap.Tools.Keys)
             select $"{project.Key} is in src/ and uses {used}, which is in tools/"
         );

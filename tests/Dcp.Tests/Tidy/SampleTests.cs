@@ -1,4 +1,5 @@
-using Dcp.Commands;
+using Dcp.Cli.Commands;
+using Dcp.Tools;
 
 namespace Dcp.Tests.Tidy;
 
@@ -52,7 +53,7 @@ public sealed class SampleTests
             from words in ShellText.Commands(sample.Text)
             let first = words.FindIndex(word => word is "dcp" or "./dcp")
             where first == 0
-            let parsed = DcpCommand.Create().Parse(words.Skip(1).ToArray())
+            let parsed = DcpCommand.Create(ToolCommands.Create()).Parse(words.Skip(1).ToArray())
             where parsed.Errors.Count > 0
             select $"{sample.Place}: {string.Join(' ', words)}: {parsed.Errors[0].Message}"
         );

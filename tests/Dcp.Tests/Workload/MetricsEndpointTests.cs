@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Dcp.SystemTests.Support;
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Running.Metrics;
 using Dcp.Workload.Statistics;

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;

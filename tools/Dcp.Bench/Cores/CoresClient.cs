@@ -1,5 +1,5 @@
 using System.Text;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Wire;
 
 namespace Dcp.Bench.Cores;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Bench.Cores;
 

@@ -1,8 +1,8 @@
 using System.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dcp.Bench.Cores;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 
 namespace Dcp.Bench.Cores;
 

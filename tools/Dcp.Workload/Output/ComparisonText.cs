@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload.Report;
 using Dcp.Workload.Running.Comparing;
 using Dcp.Workload.Statistics;

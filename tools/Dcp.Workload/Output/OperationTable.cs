@@ -1,3 +1,5 @@
+using Dcp.Terminal;
+
 namespace Dcp.Workload.Output;
 
 /// <summary>A table of operations in dbworkload's form.</summary>

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Output;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Client;
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads;
 

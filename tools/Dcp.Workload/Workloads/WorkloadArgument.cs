@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads;
 

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload.Workloads.Flights;
 using Dcp.Workload.Workloads.Script;
 using Dcp.Workload.Workloads.Train;

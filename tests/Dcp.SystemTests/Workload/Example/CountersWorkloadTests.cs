@@ -1,4 +1,5 @@
 using Dcp.SystemTests.Support;
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Running;
 using Dcp.Workload.Running.Workers;

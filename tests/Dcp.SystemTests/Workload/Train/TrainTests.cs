@@ -1,4 +1,5 @@
 using Dcp.SystemTests.Support;
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Dcp.Commands;
+using Dcp.Cli.Commands;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Table;
 

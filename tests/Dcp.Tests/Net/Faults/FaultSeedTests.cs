@@ -1,7 +1,7 @@
 using System.Net;
 using CsCheck;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Faults;

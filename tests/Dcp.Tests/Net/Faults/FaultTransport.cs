@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Faults;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Faults;
 

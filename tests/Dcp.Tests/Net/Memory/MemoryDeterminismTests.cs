@@ -1,7 +1,7 @@
 using System.Net;
 using CsCheck;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Memory;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests;
 

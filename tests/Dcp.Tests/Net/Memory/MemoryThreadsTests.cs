@@ -1,6 +1,6 @@
 using System.Net;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Memory;
 

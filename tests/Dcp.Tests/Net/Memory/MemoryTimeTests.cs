@@ -1,5 +1,5 @@
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Memory;
 

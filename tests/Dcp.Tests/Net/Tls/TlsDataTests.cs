@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Faults;
 
 namespace Dcp.Tests.Net.Tls;

@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Net.Tls;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Tls;
 

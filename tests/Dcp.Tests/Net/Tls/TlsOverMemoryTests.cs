@@ -1,6 +1,6 @@
 using System.Net;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Tls;

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Net.Tls;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Tls;

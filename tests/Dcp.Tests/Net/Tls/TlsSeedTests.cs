@@ -1,5 +1,5 @@
 using CsCheck;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Faults;
 using Dcp.Tests.Net.Memory;
 

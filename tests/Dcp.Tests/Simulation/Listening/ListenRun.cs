@@ -1,4 +1,4 @@
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Simulation.Listening;
 

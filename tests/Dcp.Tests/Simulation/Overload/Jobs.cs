@@ -1,4 +1,4 @@
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Overload;

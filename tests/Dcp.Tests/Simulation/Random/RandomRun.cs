@@ -1,5 +1,5 @@
-using Dcp.Net.Memory;
 using Dcp.Server.Pools;
+using Dcp.Simulation;
 using Dcp.Tests.Net.Faults;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Dcp.Net;
-using Dcp.Net.Memory;
+using Dcp.Simulation;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;

@@ -1,8 +1,8 @@
 using Dcp.Net;
-using Dcp.Net.Memory;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
+using Dcp.Simulation;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Threads;

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Workloads;
 using Dcp.Workload.Workloads.Script;

@@ -1,4 +1,5 @@
 using CsCheck;
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Workloads.Script;
 

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Npgsql;
 

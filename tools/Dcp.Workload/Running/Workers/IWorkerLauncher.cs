@@ -1,3 +1,5 @@
+using Dcp.Terminal;
+
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>Starts workers.</summary>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Dcp.Terminal;
 
 namespace Dcp.Workload.Running.Workers;
 

@@ -1,4 +1,5 @@
 using System.Data;
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Workloads;
 using Npgsql;

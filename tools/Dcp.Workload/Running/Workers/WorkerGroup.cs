@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Dcp.Terminal;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Running.Workers;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 using Dcp.Workload.Statistics;

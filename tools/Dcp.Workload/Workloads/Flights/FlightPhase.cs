@@ -1,3 +1,5 @@
+using Dcp.Terminal;
+
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>Phases of a flight. A flight goes from one phase to the next and never back.</summary>

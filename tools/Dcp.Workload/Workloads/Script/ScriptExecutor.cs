@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Script;

@@ -1,3 +1,5 @@
+using Dcp.Terminal;
+
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>A script that was read: a transaction of the workload.</summary>

@@ -1,3 +1,5 @@
+using Dcp.Terminal;
+
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>A script's text and how far it was read.</summary>

@@ -1,3 +1,4 @@
+using Dcp.Terminal;
 using Npgsql;
 
 namespace Dcp.Workload.Workloads.Script;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Npgsql;
 

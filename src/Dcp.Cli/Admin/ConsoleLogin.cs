@@ -1,0 +1,73 @@
+using System.Net.Sockets;
+using Dcp.Client;
+using Dcp.Server.Config;
+using Dcp.Terminal;
+
+namespace Dcp.Cli.Admin;
+
+/// <summary>Connects to a console for a verb.</summary>
+internal static class ConsoleLogin
+{
+    private const string WaysToGive = "set PGPASSWORD, or write it to ~/.pgpass";
+
+    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="WorkloadFailedException">The console cannot be reached, or refuses the login.</exception>
+    internal static async Task<SimpleQueryClient> ConnectAsync(
+        SimpleQuerySettings settings,
+        CancellationToken cancellation
+    )
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(s_connectLimit);
+        try
+        {
+            return await SimpleQueryClient.ConnectAsync(settings, limit.Token);
+        }
+        catch (LoginRefusedException e) when (settings.Password is null)
+        {
+            throw new WorkloadFailedException(
+                $"the console at {settings.Shown} asks user {settings.User} for a password: {WaysToGive}",
+                e
+            );
+        }
+        catch (SocketException e)
+            when (e.SocketErrorCode == SocketError.AddressNotAvailable && settings.EndPoint is UnixDomainSocketEndPoint)
+        {
+            throw new WorkloadFailedException(
+                $"cannot reach the console at {settings.Shown}: there is no such socket; is dcp running?",
+                e
+            );
+        }
+        catch (Exception e) when (e is SocketException or IOException)
+        {
+            throw new WorkloadFailedException($"cannot reach the console at {settings.Shown}: {e.Message}", e);
+        }
+        catch (ServerErrorException e)
+        {
+            throw new WorkloadFailedException(
+                $"the console at {settings.Shown} refuses user {settings.User}: {e.Message}{Hint(settings)}",
+                e
+            );
+        }
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
+        {
+            throw new WorkloadFailedException(
+                $"the console at {settings.Shown} does not answer within {s_connectLimit.TotalSeconds:0} s",
+                e
+            );
+        }
+    }
+
+    /// <summary>
+    /// Advice for a failed login. A password from a file is easily forgotten, and on the Unix socket the operating
+    /// system user matters.
+    /// </summary>
+    private static string Hint(SimpleQuerySettings settings) =>
+        settings.PasswordFrom is { } path ? $" (the password is from \"{path}\")"
+        : settings.Password is not null ? ""
+        : settings.EndPoint is UnixDomainSocketEndPoint && settings.User == DcpConfig.ConsoleDatabase
+            ? ". Run it as root or as the user that dcp runs as, or name a user of admin_users or stats_users "
+                + "with --user"
+        : $". The user must be in admin_users or stats_users; a password: {WaysToGive}";
+}

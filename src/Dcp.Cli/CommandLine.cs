@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using Dcp.Cli.Commands;
+using Dcp.Cli.Manual;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cli;
+
+/// <summary>Runs a command line as dcp, pgbouncer or pg_isready, depending on the executable's name.</summary>
+internal static class CommandLine
+{
+    /// <param name="tools">Creates the commands of tools/, or placeholders for them.</param>
+    /// <returns>The exit code.</returns>
+    internal static async Task<int> RunAsync(string[] args, Func<Command[]> tools)
+    {
+        args = UrlWords.Hide(args);
+        var variables = EnvironmentVariables.OfProcess();
+        if (OwnName.Is(IsReadyCommand.Name))
+            return await new IsReadyCommand(variables).RunAsync(args, Console.Out, Console.Error);
+
+        var afterName = PgBouncerCommand.AfterName(args, variables);
+        if (afterName is not null || PgBouncerCommand.IsFor(args))
+        {
+            var code = await InvokeAsync(PgBouncerCommand.Create(variables), afterName ?? args, isPgBouncer: true);
+            return PgBouncerCommand.ExitCodeOf(code);
+        }
+
+        var root = DcpCommand.Create(tools(), variables);
+        GroupedHelp.AddTo(root);
+        if (HelpTopic.Find(root, args) is not { Count: > 0 } topic)
+            return await InvokeAsync(root, args, isPgBouncer: false);
+        await HelpTopic.ShowAsync(topic);
+        return topic is [PageBlock.Missing] ? ExitCode.BadUsage : ExitCode.Done;
+    }
+
+    private static async Task<int> InvokeAsync(RootCommand root, string[] args, bool isPgBouncer)
+    {
+        var parsed = root.Parse(args is ["help", .. var about] ? [.. about, "--help"] : args);
+        if (
+            UsageErrors.MistypedOption(parsed) is not null
+            || (parsed.Action is ParseErrorAction && !UsageErrors.AskForHelp(parsed))
+        )
+        {
+            await Console.Error.WriteAsync(UsageErrors.Describe(parsed));
+            return ExitCode.BadUsage;
+        }
+
+        if (isPgBouncer || parsed.CommandResult.Command.Name is ServeCommand.Name or SuperviseCommand.Name)
+            IgnoredSignals.Heed();
+
+        // No timeout after a signal: each command shuts down in its own way.
+        var code = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+        return parsed.Errors.Count > 0 ? ExitCode.BadUsage : code;
+    }
+}

@@ -1,0 +1,190 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Dcp.Cluster.Config;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Haproxy;
+using Dcp.Server.Config.Table;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// <c>dcp check FILE</c>: reports all problems of a configuration file. They go to stderr, one per line, and a summary
+/// to stdout. With <c>--json</c>, everything goes to stdout as one object. Exit code 0 without errors (warnings are
+/// allowed), otherwise 1.
+/// </summary>
+internal static class CheckCommand
+{
+    internal const string Name = "check";
+
+    public static Command Create(EnvironmentVariables? variables = null)
+    {
+        SourceArgument argument = new("FILE", variables ?? EnvironmentVariables.None);
+        Option<bool> sources = new("--sources")
+        {
+            Description = "List the settings that are set, each with its origin. Always on if variables are read.",
+        };
+        Option<bool> json = new("--json") { Description = "Write one JSON object to stdout instead of lines." };
+        Option<bool> reload = new("--reload")
+        {
+            Description = "Fail only if a running dcp would not take the file: a reload script asks this first.",
+        };
+        Option<bool> ask = new("--ask")
+        {
+            Description =
+                "Also log in to the databases, run auth_query, and check their limits and row-level security.",
+        };
+        Command command = new(Name, "Check a configuration and report every problem with its line or variable.")
+        {
+            json,
+            reload,
+            ask,
+            sources,
+        };
+        argument.AddTo(command);
+        command.SetAction(
+            async (parsed, _) =>
+            {
+                var source = argument.Read(parsed);
+                var path = source.Name;
+                var (config, problems) = parsed.GetValue(reload)
+                    ? ConfigLoader.Load(source)
+                    : await CheckAsync(source, parsed.GetValue(ask));
+                var showsSources = parsed.GetValue(sources) || source.Variables is not null;
+                var settings = config is not null && showsSources ? SettingsOf(config) : null;
+                var ok = Count(problems, ProblemSeverity.Error) == 0;
+                var console = parsed.InvocationConfiguration;
+                if (parsed.GetValue(json))
+                    console.Output.WriteLine(
+                        JsonSerializer.Serialize(
+                            new CheckReport(
+                                path,
+                                ok,
+                                Count(problems, ProblemSeverity.Error),
+                                Count(problems, ProblemSeverity.Warning),
+                                problems.Select(p => new CheckReportProblem(p.Word, p.File, p.Line, p.Text)),
+                                settings
+                            ),
+                            CheckReportJson.Default.CheckReport
+                        )
+                    );
+                else
+                    WriteLines(console.Output, console.Error, path, problems, settings ?? []);
+                return ok ? 0 : 1;
+            }
+        );
+        return command;
+    }
+
+    /// <summary>Checks a file. For an haproxy.cfg, it checks the result of <c>dcp import</c>.</summary>
+    private static async Task<(DcpConfig?, IReadOnlyList<ConfigProblem>)> CheckAsync(ConfigSource source, bool asks)
+    {
+        var path = source.Name;
+        if (source.File is not null && HaproxyImport.IsHaproxy(path))
+            return (
+                null,
+                [
+                    new ConfigProblem(
+                        ProblemSeverity.Note,
+                        path,
+                        0,
+                        "this is an haproxy.cfg: 'dcp import' translates it, as follows"
+                    ),
+                    .. HaproxyImport.Translate(path).Problems,
+                ]
+            );
+        var (config, problems) = ConfigLoader.Load(source);
+        if (config is not null)
+            problems =
+            [
+                .. problems,
+                .. await StartChecks.AddressesAsync(config),
+                .. StartChecks.Of(config, path),
+                .. VanishedClients.Check(config, path),
+                .. asks ? await AskAsync(config) : await HostConnections.CheckAsync(config, asks: false),
+                .. OfCluster(config),
+            ];
+
+        // A fault that would not prevent a start is still an error here.
+        return (config, [.. problems.Select(problem => problem.Hardened)]);
+    }
+
+    private static CheckReportSetting[] SettingsOf(DcpConfig config) =>
+        [
+            .. from setting in SettingsTable.All
+            where config.Written.ContainsKey(setting.Name)
+            select new CheckReportSetting(setting.Name, setting.Format(config.Pooler), config.SourceOf(setting.Name)),
+        ];
+
+    private static async Task<IEnumerable<ConfigProblem>> AskAsync(DcpConfig config)
+    {
+        var logins = await LoginCheck.CheckAsync(config);
+        var failed = logins.Where(p => p.Severity == ProblemSeverity.Error).Select(p => (p.File, p.Line)).ToHashSet();
+        ConfigProblem[] others =
+        [
+            .. await HostConnections.CheckAsync(config, asks: true),
+            .. await ForeignSecrets.CheckAsync(config),
+            .. await RowSecurityCheck.CheckAsync(config),
+        ];
+
+        // The notes of an entry that has failed only repeat its error.
+        return logins.Concat(
+            others.Where(p => p.Severity != ProblemSeverity.Note || !failed.Contains((p.File, p.Line)))
+        );
+    }
+
+    /// <summary>Checks [cluster], which dcp itself hardly needs, but the hosts' cluster does.</summary>
+    private static IEnumerable<ConfigProblem> OfCluster(DcpConfig config) =>
+        config.ClusterEntries.Count == 0
+            ? []
+            : ClusterConfigReader
+                .Read(config)
+                .Problems.Select(problem =>
+                    problem with
+                    {
+                        Severity = ProblemSeverity.Warning,
+                        Text = $"'dcp cluster init' would refuse this file: {problem.Text}",
+                    }
+                );
+
+    private static void WriteLines(
+        TextWriter output,
+        TextWriter error,
+        string path,
+        IReadOnlyList<ConfigProblem> problems,
+        CheckReportSetting[] settings
+    )
+    {
+        foreach (var setting in settings)
+            output.WriteLine($"{setting.Key} = {setting.Value} ({setting.Source})");
+        foreach (var problem in problems)
+            error.WriteLine(problem);
+        var errors = Count(problems, ProblemSeverity.Error);
+        var warnings = Count(problems, ProblemSeverity.Warning);
+        output.WriteLine($"{path}: {Plural(errors, "error")}, {Plural(warnings, "warning")}");
+    }
+
+    private static int Count(IReadOnlyList<ConfigProblem> problems, ProblemSeverity severity) =>
+        problems.Count(p => p.Severity == severity);
+
+    private static string Plural(int count, string word) => count == 1 ? $"1 {word}" : $"{count} {word}s";
+}
+
+/// <summary>The output of <c>--json</c>.</summary>
+internal sealed record CheckReport(
+    string File,
+    bool Ok,
+    int Errors,
+    int Warnings,
+    IEnumerable<CheckReportProblem> Problems,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IEnumerable<CheckReportSetting>? Settings
+);
+
+internal sealed record CheckReportSetting(string Key, string? Value, string Source);
+
+internal sealed record CheckReportProblem(string Severity, string File, int Line, string Text);
+
+[JsonSerializable(typeof(CheckReport))]
+[JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+internal sealed partial class CheckReportJson : JsonSerializerContext;

@@ -1,0 +1,85 @@
+using System.CommandLine;
+using Dcp.Cluster;
+using Dcp.Cluster.Config;
+using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Real;
+using Dcp.Server.Config;
+
+namespace Dcp.Cli.Commands.Cluster;
+
+/// <summary>
+/// <c>dcp cluster init FILE</c>: writes one file with everything that the hosts need. Changes nothing on this host.
+/// </summary>
+internal static class ClusterInitCommand
+{
+    private static readonly Argument<FileInfo> s_file = new("file")
+    {
+        Description = "dcp's configuration, with a section [cluster].",
+    };
+    private static readonly Option<string> s_output = new("--output", "-o")
+    {
+        Description = "Where the bundle is written.",
+        HelpName = "BUNDLE",
+        DefaultValueFactory = _ => "dcp-cluster.tar",
+    };
+
+    internal static Command Create()
+    {
+        Command command = new(
+            "init",
+            "Write the bundle with which hosts join: Corosync's and Pacemaker's configuration, key and all."
+        )
+        {
+            s_file,
+            s_output,
+        };
+        return command.Acts(
+            (parsed, _) => RunAsync(parsed.GetRequiredValue(s_file).FullName, parsed.GetRequiredValue(s_output))
+        );
+    }
+
+    private static async Task<int> RunAsync(string file, string output)
+    {
+        var (config, problems) = ConfigLoader.Load(file);
+        ClusterConfig? cluster = null;
+        if (config is not null)
+        {
+            if (config.ClusterEntries.Count == 0)
+                throw new ClusterInputException($"{file} has no section [cluster]");
+            (cluster, var more) = ClusterConfigReader.Read(config);
+            problems = [.. problems, .. more];
+        }
+
+        foreach (var problem in problems.Where(problem => problem.Severity != ProblemSeverity.Note))
+            await Console.Error.WriteLineAsync(problem.ToString());
+        if (cluster is null)
+            return ExitCode.BadInput;
+        foreach (var device in cluster.Fencing)
+            await FenceMetadata.CheckAsync(device);
+
+        var before = File.Exists(output) ? ClusterBundle.Read(output) : null;
+        var bundle = ClusterBundle.Create(cluster, await File.ReadAllTextAsync(file), before?.AuthKey);
+        if (before is not null && NodeNumbers.Problem(before.CorosyncConf, bundle.CorosyncConf) is { } conflict)
+            throw new ClusterInputException(conflict);
+        var differences = before is null ? [] : bundle.Differences(before);
+        if (before is null || differences.Count > 0)
+            bundle.Write(output);
+        await Console.Out.WriteLineAsync(
+            before is null
+                ? $"{output}: cluster {cluster.Name} of {cluster.Nodes.Count} hosts; it holds the key, so keep it secret. On each host: dcp cluster join {Path.GetFileName(output)}"
+            : differences.Count == 0 ? $"{output}: nothing changed"
+            : $"{output}: changed {string.Join(", ", differences)}"
+        );
+        if (before is not null && bundle.Nodes != before.Nodes)
+            await Console.Out.WriteLineAsync(
+                "the hosts have changed: 'dcp cluster leave' on one that goes, 'dcp cluster apply' on one that stays, then 'dcp cluster join' on each that stays, then on each new one"
+            );
+        foreach (var silent in await HostCheck.SilentAsync(bundle))
+            await Console.Error.WriteLineAsync($"dcp: {silent} does not answer a ping from here");
+        if (cluster.Fencing.Count == 0 && cluster.WatchdogSeconds is null)
+            await Console.Error.WriteLineAsync(
+                "dcp: fence = none: a host that is cut off keeps its addresses, so two hosts may answer for one"
+            );
+        return ExitCode.Done;
+    }
+}

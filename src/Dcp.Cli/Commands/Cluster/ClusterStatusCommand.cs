@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Real;
+
+namespace Dcp.Cli.Commands.Cluster;
+
+/// <summary>
+/// <c>dcp cluster status</c>: shows the state of the cluster. Monitoring can use the exit code and <c>--json</c>.
+/// </summary>
+internal static class ClusterStatusCommand
+{
+    private static readonly Option<bool> s_json = new("--json") { Description = "As JSON." };
+
+    internal static Command Create()
+    {
+        Command command = new(
+            "status",
+            "What is wrong and the command that fixes it; members, quorum, fencing, addresses. Ends with 0 only when all is well."
+        )
+        {
+            s_json,
+        };
+        return command.Acts((parsed, _) => RunAsync(parsed.GetValue(s_json)));
+    }
+
+    private static async Task<int> RunAsync(bool isJson)
+    {
+        var view = await ClusterControl.ViewAsync();
+        var findings = Diagnosis.Of(
+            view,
+            await QuorumView.ReadAsync(),
+            view.Fencing && await Watchdog.IsRunningAsync()
+        );
+        await Console.Out.WriteAsync(
+            isJson
+                ? JsonSerializer.Serialize(ClusterReport.Of(view, findings), ClusterReportJson.Default.ClusterReport)
+                    + "\n"
+                : ClusterControl.Describe(view, findings)
+        );
+        return findings.Count == 0 ? ExitCode.Done : ExitCode.Violation;
+    }
+}
+
+/// <summary>The state for programs.</summary>
+internal sealed record ClusterReport(
+    bool Well,
+    IReadOnlyList<Finding> Findings,
+    bool Quorum,
+    string? Coordinator,
+    bool Fencing,
+    bool Maintenance,
+    IReadOnlyList<ClusterReportHost> Hosts,
+    IReadOnlyDictionary<string, string?> Addresses
+)
+{
+    internal static ClusterReport Of(ClusterView view, IReadOnlyList<Finding> findings) =>
+        new(
+            findings.Count == 0,
+            findings,
+            view.Quorum,
+            view.Coordinator,
+            view.Fencing,
+            view.Maintenance,
+            [
+                .. view.Nodes.Select(node => new ClusterReportHost(
+                    node.Name,
+                    node.Unclean ? "unclean"
+                        : node.IsStarting ? "starting"
+                        : node.Online ? "online"
+                        : "offline",
+                    node.ReachesDatabase
+                )),
+            ],
+            view.Resources.Where(found => found.IsVip)
+                .ToDictionary(found => found.Name, found => view.HostOf(found.Name))
+        );
+}
+
+/// <param name="Database">Its dcp reaches a database; null if unknown.</param>
+internal sealed record ClusterReportHost(string Name, string State, bool? Database);
+
+[JsonSerializable(typeof(ClusterReport))]
+[JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+internal sealed partial class ClusterReportJson : JsonSerializerContext;

@@ -1,0 +1,35 @@
+using System.CommandLine;
+using Dcp.Cli.Commands.Cluster;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>The command line of dcp, with one file for each verb.</summary>
+internal static class DcpCommand
+{
+    /// <param name="tools">The commands of tools/, or placeholders for them.</param>
+    /// <param name="variables">The environment of the process; null for an empty one.</param>
+    internal static RootCommand Create(Command[] tools, EnvironmentVariables? variables = null)
+    {
+        variables ??= EnvironmentVariables.None;
+        RootCommand root = new("Distributed connection pooling for PostgreSQL and CockroachDB.")
+        {
+            CheckCommand.Create(variables),
+            ImportCommand.Create(),
+            ServeCommand.Create(variables),
+            ReadyCommand.Create(variables),
+            AdminCommand.Create(),
+            TopCommand.Create(),
+            SecretCommand.Create(),
+            SuperviseCommand.Create(),
+            ClusterCommand.Create(),
+            OcfCommand.Create(),
+            ManualCommand.Create(),
+        };
+        foreach (var tool in tools)
+            root.Add(tool);
+        PrintVersion.AddTo(root, Product.Version);
+        return root;
+    }
+}

@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// <c>dcp --help</c>: lists the commands by purpose, each in a few words. The library prints the help of a single
+/// command.
+/// </summary>
+internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandLineAction
+{
+    private const int NameWidth = 11;
+    private const int LongestText = 85;
+
+    private static readonly (string Title, string[] Commands)[] s_groups =
+    [
+        ("Run a pooler", [ServeCommand.Name, "check", "ready", "admin", "top", "secret", "supervise"]),
+        ("Come from HAProxy", ["import"]),
+        ("Run a cluster", ["cluster", "lab"]),
+        ("Measure", ["demo", "workload", "report", "bench"]),
+    ];
+
+    public override bool Terminating => true;
+
+    public override bool ClearsParseErrors => true;
+
+    /// <summary>Replaces the library's help for the list of all commands.</summary>
+    internal static void AddTo(RootCommand root)
+    {
+        foreach (var option in root.Options.OfType<HelpOption>())
+        {
+            if (option.Action is { } usual)
+                option.Action = new GroupedHelp(usual);
+        }
+    }
+
+    public override int Invoke(ParseResult parseResult)
+    {
+        if (parseResult.CommandResult.Command is not RootCommand root)
+            return ((SynchronousCommandLineAction)usual).Invoke(parseResult);
+        var output = parseResult.InvocationConfiguration.Output;
+        output.WriteLine($"{root.Description}\n\nUsage: dcp COMMAND [options]");
+        foreach (var (title, names) in s_groups)
+        {
+            output.WriteLine($"\n{title}:");
+            foreach (var name in names)
+                output.WriteLine(
+                    $"  {name.PadRight(NameWidth)}{Brief(root.Subcommands.Single(sub => sub.Name == name))}"
+                );
+        }
+
+        output.WriteLine("\n'dcp COMMAND --help' has the options. First steps: dcp check FILE, then dcp serve FILE.");
+        output.WriteLine("'dcp help TOPIC' shows a page of the manual, or explains a setting, a column or a message;");
+        output.WriteLine("'dcp help manual' lists the pages.");
+        return ExitCode.Done;
+    }
+
+    /// <summary>The first sentence, or its part before a colon or semicolon.</summary>
+    private static string Brief(Command command)
+    {
+        var text = command.Description ?? "";
+        var end = text.IndexOfAny([':', ';']);
+        var sentence = text.IndexOf(". ", StringComparison.Ordinal);
+        if (sentence >= 0 && (end < 0 || sentence < end))
+            end = sentence;
+        var brief = (end < 0 ? text : text[..end]).TrimEnd('.');
+        return
+            brief.Length <= LongestText
+            || brief.LastIndexOf(", ", LongestText, StringComparison.Ordinal) is not (> 0 and var comma)
+            ? brief
+            : brief[..comma];
+    }
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using Dcp.Cli.Manual;
+using Dcp.Cli.Top;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// <c>dcp help TOPIC</c> for topics that are not commands: shows a page of the manual, or its text about a setting, a
+/// column or a message.
+/// </summary>
+internal static class HelpTopic
+{
+    private const int Widest = 100;
+
+    /// <summary>Exit code of a shell that does not find a program.</summary>
+    private const int NoProgram = 127;
+
+    /// <summary>Finds the text for a help command; empty for other commands.</summary>
+    internal static IReadOnlyList<PageBlock> Find(RootCommand root, string[] args) =>
+        args is ["help", var first, ..]
+        && !first.StartsWith('-')
+        && root.Subcommands.All(command => command.Hidden || command.Name != first)
+            ? ManualTopics.Find(string.Join(' ', args[1..]))
+            : [];
+
+    /// <summary>Prints the blocks. On a terminal, longer text is shown page by page.</summary>
+    internal static async Task ShowAsync(IReadOnlyList<PageBlock> blocks)
+    {
+        var (width, height) = Console.IsOutputRedirected ? (Widest, int.MaxValue) : TopTerminal.Size;
+        var text = PageText.Of(blocks, Math.Min(width, Widest), TopTerminal.HasColours);
+        if (text.AsSpan().Count('\n') < height || !await PageAsync(text))
+            await Console.Out.WriteAsync(text);
+    }
+
+    /// <summary>Shows the text in a pager. False if this host has none.</summary>
+    private static async Task<bool> PageAsync(string text)
+    {
+        ProcessStartInfo info = new("sh", ["-c", "exec ${PAGER:-less}"]) { RedirectStandardInput = true };
+        info.Environment.TryAdd("LESS", "FRX");
+        try
+        {
+            using var pager = Process.Start(info)!;
+            try
+            {
+                await pager.StandardInput.WriteAsync(text);
+                pager.StandardInput.Close();
+            }
+            catch (IOException)
+            {
+                // The user has closed the pager.
+            }
+
+            await pager.WaitForExitAsync();
+            return pager.ExitCode != NoProgram;
+        }
+        catch (Win32Exception)
+        {
+            return false;
+        }
+    }
+}

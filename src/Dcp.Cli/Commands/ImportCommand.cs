@@ -1,0 +1,68 @@
+using System.CommandLine;
+using Dcp.Server.Config.Haproxy;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// <c>dcp import FILE [FILE]</c>: translates an haproxy.cfg, or merges it with a pgbouncer.ini. The result goes to
+/// stdout or to a file, and untranslated parts to stderr, one line each. Exit code 0 with a result, otherwise 1.
+/// </summary>
+internal static class ImportCommand
+{
+    internal static Command Create()
+    {
+        Argument<string[]> files = new("FILE")
+        {
+            Description = "An haproxy.cfg, and the pgbouncer.ini of the PgBouncer in front of it or behind it.",
+            Arity = new ArgumentArity(1, 2),
+        };
+        Option<FileInfo?> output = new("--output", "-o")
+        {
+            Description = "Where to write it; stdout if not given. A file that is there is not replaced.",
+            HelpName = "FILE",
+        };
+        Command command = new("import", "Translate an haproxy.cfg and say what was left out.") { files, output };
+        command.SetAction(
+            (parsed, _) =>
+                RunAsync(
+                    parsed.GetRequiredValue(files),
+                    parsed.GetValue(output),
+                    parsed.InvocationConfiguration.Output,
+                    parsed.InvocationConfiguration.Error
+                )
+        );
+        return command;
+    }
+
+    private static async Task<int> RunAsync(string[] files, FileInfo? to, TextWriter output, TextWriter error)
+    {
+        var (text, problems) = files switch
+        {
+            [var only] => HaproxyImport.Translate(only),
+            [var first, var second] when HaproxyImport.IsHaproxy(first) => MergedImport.Translate(second, first),
+            _ => MergedImport.Translate(files[0], files[1]),
+        };
+        foreach (var problem in problems)
+            await error.WriteLineAsync(problem.ToString());
+        if (text is null)
+            return ExitCode.BadInput;
+        if (to is null)
+        {
+            await output.WriteAsync(text);
+            return ExitCode.Done;
+        }
+
+        if (to.Exists)
+        {
+            await error.WriteLineAsync($"dcp: {to.FullName} is there already, and is not replaced");
+            return ExitCode.BadInput;
+        }
+
+        FileKeeper keeper = new();
+        keeper.Try(to.FullName, name => File.WriteAllText(name, text));
+        if (!keeper.HasFailed)
+            return ExitCode.Done;
+        await error.WriteLineAsync($"dcp: {string.Join("; ", keeper.Failures)}");
+        return ExitCode.OutsideFailed;
+    }
+}

@@ -1,0 +1,96 @@
+using System.CommandLine;
+using System.Net;
+using Dcp.Client;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Ini;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// The command line if the program is called <c>pg_isready</c>, as it is in the image: the health checks of PgBouncer's
+/// images call that. Options, output and exit codes are those of PostgreSQL's program.
+/// </summary>
+internal sealed class IsReadyCommand(EnvironmentVariables variables)
+{
+    internal const string Name = "pg_isready";
+
+    /// <summary>The exit code for invalid parameters.</summary>
+    private const int NoAttempt = 3;
+
+    private readonly Option<string?> _host = new("--host", "-h") { Description = "Host, or directory of the socket." };
+    private readonly Option<string?> _port = new("--port", "-p") { Description = "Port." };
+    private readonly Option<string?> _user = new("--username", "-U") { Description = "User." };
+    private readonly Option<string?> _database = new("--dbname", "-d")
+    {
+        Description = "Database, or a connection string.",
+    };
+    private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Print nothing." };
+    private readonly Option<ushort> _timeout = new("--timeout", "-t")
+    {
+        Description = "Seconds to wait; 0 for no limit.",
+        DefaultValueFactory = _ => 3,
+    };
+
+    internal async Task<int> RunAsync(string[] words, TextWriter output, TextWriter errors)
+    {
+        // Not a root command, whose -h asks for help.
+        Command command = new(Name) { _host, _port, _user, _database, _quiet, _timeout };
+        var parsed = command.Parse(words);
+        var keys = parsed.Errors.Count == 0 ? KeysOf(parsed) : null;
+        if (keys is null || !ushort.TryParse(keys["port"], out var port) || port == 0)
+        {
+            await errors.WriteLineAsync($"usage: {Name} [-h HOST] [-p PORT] [-U USER] [-d DATABASE] [-t SECONDS] [-q]");
+            return NoAttempt;
+        }
+
+        Target target = new(keys["host"], port);
+        EndPoint endPoint = target.IsUnix
+            ? SimpleQuerySettings.SocketOf(target.SocketPath)
+            : new DnsEndPoint(target.Host, port);
+        var seconds = parsed.GetValue(_timeout);
+        var (answer, _) = await Ping.AskAsync(
+            new SimpleQuerySettings(endPoint, keys["user"], keys.GetValueOrDefault("dbname", keys["user"]), null, Name),
+            seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds)
+        );
+        var text = answer switch
+        {
+            Ping.Answer.Accepting => "accepting connections",
+            Ping.Answer.Rejecting => "rejecting connections",
+            _ => "no response",
+        };
+        if (!parsed.GetValue(_quiet))
+            await output.WriteLineAsync($"{target.Host}:{port} - {text}");
+        return (int)answer;
+    }
+
+    /// <summary>The parameters by libpq's names; null if a connection string is invalid.</summary>
+    private Dictionary<string, string>? KeysOf(ParseResult parsed)
+    {
+        Dictionary<string, string> keys = new(StringComparer.Ordinal)
+        {
+            ["host"] = Choose(_host, "PGHOST") ?? "localhost",
+            ["port"] = Choose(_port, "PGPORT") ?? "5432",
+            ["user"] = Choose(_user, "PGUSER") ?? "postgres",
+        };
+        if (Choose(_database, "PGDATABASE") is not { } database)
+            return keys;
+        if (PairsOf(database) is not { } pairs)
+            return null;
+        foreach (var (key, value) in pairs)
+            keys[key] = value;
+        return keys;
+
+        string? Choose(Option<string?> option, string variable) =>
+            new[] { parsed.GetValue(option), variables[variable] }.FirstOrDefault(text => !string.IsNullOrEmpty(text));
+    }
+
+    private static IEnumerable<KeyValuePair<string, string>>? PairsOf(string database)
+    {
+        if (database.Contains("://", StringComparison.Ordinal))
+            return DatabaseUrl.Parse(new Variable(database, default), new ProblemList())?.Keys;
+        if (!database.Contains('='))
+            return [new("dbname", database)];
+        var pairs = PairReader.Read(database, out var wrong);
+        return wrong is null ? pairs : null;
+    }
+}

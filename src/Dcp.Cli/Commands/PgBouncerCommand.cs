@@ -1,0 +1,81 @@
+using System.CommandLine;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// The command line if the program is called <c>pgbouncer</c> (as a copy or a link). It is PgBouncer's own, so that
+/// scripts and service files work with either.
+/// </summary>
+internal static class PgBouncerCommand
+{
+    internal const string Name = "pgbouncer";
+
+    /// <summary>
+    /// The arguments are PgBouncer's. dcp's verbs work with every name: dcp starts itself with them, and <c>check</c>
+    /// and <c>top</c> are also useful after PgBouncer was replaced.
+    /// </summary>
+    internal static bool IsFor(string[] arguments) => OwnName.IsPgBouncer && !BeginsWithVerb(arguments);
+
+    /// <summary>
+    /// The arguments begin with a verb. A single argument that is an existing file is a configuration, even if it has a
+    /// verb's name.
+    /// </summary>
+    internal static bool BeginsWithVerb(string[] arguments) =>
+        arguments is [var first, .. var rest]
+        && first.All(char.IsAsciiLetterLower)
+        && DcpCommand.Create(ToolsProgram.Placeholders()).Subcommands.Any(verb => verb.Name == first)
+        && (!File.Exists(first) || rest.Any(word => !word.StartsWith('-')));
+
+    /// <summary>PgBouncer has one exit code for all errors.</summary>
+    internal static int ExitCodeOf(int code) => code == ExitCode.Done ? code : 1;
+
+    /// <summary>
+    /// The arguments after the word <c>pgbouncer</c> in a container's command, which the image passes to dcp; null if
+    /// they do not begin with it.
+    /// </summary>
+    internal static string[]? AfterName(string[] arguments, EnvironmentVariables variables) =>
+        variables.IsInContainer && arguments is [var first, .. var rest] && Path.GetFileName(first) == Name
+            ? rest
+            : null;
+
+    internal static RootCommand Create(EnvironmentVariables? variables = null)
+    {
+        Argument<FileInfo> file = new("config.ini") { Description = "Configuration file." };
+        file.Validators.Add(given =>
+        {
+            // A word that looks like an option is an unknown one, unless there is a file with this name.
+            if (given.Tokens is [var token] && token.Value.StartsWith('-') && !File.Exists(token.Value))
+                given.AddError($"unrecognized option '{token.Value}'");
+        });
+        Option<bool> quiet = new("--quiet", "-q") { Description = "No messages on standard error." };
+        Option<bool> verbose = new("--verbose", "-v") { Description = "Log more.", Arity = ArgumentArity.Zero };
+        Option<bool> reboot = new("--reboot", "-R") { Description = "Take over the sockets of the running process." };
+        Option<bool> daemon = new("--daemon", "-d") { Description = "Continue in the background." };
+        Option<string?> user = new("--user", "-u") { Description = "Change to this user of the system." };
+        RootCommand root = new("Connection pooling for PostgreSQL and CockroachDB: dcp, with PgBouncer's command line.")
+        {
+            file,
+            quiet,
+            verbose,
+            reboot,
+            daemon,
+            user,
+        };
+
+        PrintVersion.AddTo(root, PeerVersion.Before(Product.Version), "-V");
+        root.SetAction(
+            (parsed, _) =>
+                ServeCommand.RunAsync(
+                    ConfigSource.Find(parsed.GetRequiredValue(file).FullName, variables ?? EnvironmentVariables.None)!,
+                    parsed.GetValue(quiet),
+                    parsed.GetValue(verbose),
+                    takeOver: parsed.GetValue(reboot),
+                    daemon: parsed.GetValue(daemon),
+                    user: parsed.GetValue(user)
+                )
+        );
+        return root;
+    }
+}

@@ -1,0 +1,245 @@
+using System.CommandLine;
+using System.Net.Sockets;
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Tools;
+using Dcp.Net;
+using Dcp.Server.Admin;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+using Dcp.Server.Takeover;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// <c>dcp serve [FILE|URL]</c>: runs the pooler with this configuration until a signal or SHUTDOWN ends it.
+/// </summary>
+internal static class ServeCommand
+{
+    internal const string Name = "serve";
+
+    private static readonly Option<bool> s_quiet = new("--quiet", "-q")
+    {
+        Description = "Log to logfile only, not to stderr.",
+    };
+    private static readonly Option<bool> s_verbose = new("--verbose", "-v") { Description = "Log more." };
+
+    private static readonly Option<bool> s_reboot = new("--reboot", "-R")
+    {
+        Description = "Take over the sockets of the running process, which then ends.",
+    };
+
+    private static readonly Option<bool> s_daemon = new("--daemon", "-d")
+    {
+        Description = "Continue in the background once everything is up.",
+    };
+
+    private static readonly Option<string?> s_user = new("--user", "-u")
+    {
+        Description = "Change to this user of the system (the setting user).",
+    };
+
+    private static readonly Option<bool> s_supervised = new(SuperviseCommand.Supervised)
+    {
+        Description = "End with the supervisor.",
+        Hidden = true,
+    };
+
+    internal static Command Create(EnvironmentVariables variables)
+    {
+        Command command = new(Name, "Run the pooler, from a configuration file or a database's URL.")
+        {
+            s_quiet,
+            s_verbose,
+            s_reboot,
+            s_daemon,
+            s_user,
+            s_supervised,
+        };
+        SourceArgument source = new("file", variables);
+        source.AddTo(command);
+        command.SetAction(
+            (parsed, _) =>
+                RunAsync(
+                    source.Read(parsed),
+                    parsed.GetValue(s_quiet),
+                    parsed.GetValue(s_verbose),
+                    parsed.GetValue(s_supervised),
+                    parsed.GetValue(s_reboot),
+                    parsed.GetValue(s_daemon),
+                    parsed.GetValue(s_user)
+                )
+        );
+        return command;
+    }
+
+    internal static async Task<int> RunAsync(
+        ConfigSource source,
+        bool quiet,
+        bool verbose,
+        bool supervised = false,
+        bool takeOver = false,
+        bool daemon = false,
+        string? user = null
+    )
+    {
+        source = source with { File = source.File is { } file ? Path.GetFullPath(file) : null };
+        var (config, problems) = ConfigLoader.Load(source);
+        var startsDaemon = daemon && !Daemon.IsOne;
+
+        // The process that starts a daemon has shown the problems already.
+        if (!Daemon.IsOne || config is null)
+            await ShowAsync(problems, logsFaults: config is not null && !startsDaemon);
+        if (config is null)
+            return ExitCode.BadInput;
+
+        var settings = config.Pooler;
+        if (startsDaemon)
+            return await StartDaemonAsync(settings, source, verbose, takeOver, user);
+
+        if (Daemon.IsOne)
+            Daemon.Detach();
+        var descriptors = FileLimit.Raise();
+        try
+        {
+            if ((user ?? settings.User) is { Length: > 0 } account)
+                SystemAccount.Become(account);
+            await using var arrival = takeOver ? await ArriveAsync(settings) : null;
+            arrival?.Listeners.ForEach(listener => InheritedSockets.TakeOver(arrival, listener));
+            using var pidFile = PidFile.Write(
+                settings.PidFile,
+                arrival is null ? null : arrival.ProcessId ?? PidFile.Owner(settings.PidFile)
+            );
+            using var logger = OpenLog(settings, quiet, verbose);
+            await using var pooler = Pooler.Create(
+                config,
+                logger,
+                source,
+                OffNodes.FindAsync,
+                PacemakerManager.Of(config)
+            );
+            using Signals signals = new(pooler);
+            pooler.Log.Note(DescriptorUse.Line(config, descriptors));
+            pooler.Report(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
+            ReportIgnoredVariables(pooler, source);
+            pooler.SharesSockets = arrival is not null;
+            await pooler.StartAsync();
+            await pooler.StartWebAsync();
+            pooler.ReportStarted();
+            signals.Begin();
+            if (supervised)
+                _ = pooler.Log.WatchAsync(EndWithSupervisorAsync(pooler), "supervisor");
+            if (takeOver && arrival is null)
+                pooler.Log.Note("no process to take over was found: started as usual");
+            pooler.SharesSockets = false;
+            arrival?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Renew);
+            if (arrival is null)
+                ServiceManager.Ready();
+            else
+                ServiceManager.ReadyInstead();
+            if (Daemon.IsOne)
+                Daemon.ReportReady(logger);
+            if (arrival is null)
+                PrintNextSteps(pooler, config);
+            await pooler.Ended;
+            return ExitCode.Done;
+        }
+        catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
+        {
+            await Console.Error.WriteLineAsync($"dcp: {exception.Message}");
+            return ExitCode.OutsideFailed;
+        }
+    }
+
+    /// <param name="logsFaults">Faults that do not prevent a start go to the log, which is not open yet.</param>
+    private static async Task ShowAsync(IReadOnlyList<ConfigProblem> problems, bool logsFaults)
+    {
+        foreach (var problem in problems)
+        {
+            if (problem.Severity != ProblemSeverity.Note && !(problem.Severity == ProblemSeverity.Fault && logsFaults))
+                await Console.Error.WriteLineAsync(problem.ToString());
+        }
+    }
+
+    private static void ReportIgnoredVariables(Pooler pooler, ConfigSource source)
+    {
+        if (
+            source.Variables is null
+            && OwnVariables.SettingsIn(EnvironmentVariables.OfProcess()).ToArray() is [_, ..] names
+        )
+            pooler.Log.Note(
+                $"ignoring {string.Join(", ", names)}: variables apply to a file only with {EnvironmentVariables.Override}=1"
+            );
+    }
+
+    /// <summary>Prints the last lines of a start, with the next steps for a new user.</summary>
+    private static void PrintNextSteps(Pooler pooler, DcpConfig config)
+    {
+        if (StartChecks.SocketOnly(config) is not null)
+            pooler.Log.Warn(StartChecks.SocketOnlyText);
+        if (HowToConnect.Command(config, [.. pooler.EndPoints]) is { } command)
+            pooler.Log.Note($"ready: {command}");
+    }
+
+    private static Task<IArrival?> ArriveAsync(PoolerSettings settings) =>
+        ManagedPooler.Is(settings)
+            ? throw new IOException(
+                "Pacemaker runs this dcp, and would take it for dead after a takeover; 'dcp cluster restart' "
+                    + "starts the new program here, without losing a transaction"
+            )
+            : Arrival.AskAsync(settings);
+
+    private static LineLoggerProvider OpenLog(PoolerSettings settings, bool quiet, bool verbose) =>
+        new(TimeProvider.System, !quiet, settings.LogFile is { Length: > 0 } log ? log : null, settings.LogFormat)
+        {
+            Syslog = settings.Syslog ? new Syslog(settings.SyslogIdent, settings.SyslogFacility) : null,
+            Verbose = Math.Max(settings.Verbose, verbose ? 1 : 0),
+        };
+
+    private static async Task<int> StartDaemonAsync(
+        PoolerSettings settings,
+        ConfigSource source,
+        bool verbose,
+        bool takeOver,
+        string? user
+    )
+    {
+        if (settings.PidFile.Length == 0)
+        {
+            await Console.Error.WriteLineAsync(
+                "dcp: -d needs a pidfile in the configuration: otherwise no command could find the process"
+            );
+            return ExitCode.BadInput;
+        }
+
+        if (settings is { LogFile.Length: 0, Syslog: false })
+            await Console.Error.WriteLineAsync(
+                "dcp: there is neither a logfile nor syslog in the configuration: what dcp says will be lost"
+            );
+        List<string> command = [.. OwnCommand.SameName, "serve", "--quiet"];
+        if (source.File is not null)
+            command.Insert(command.Count - 1, source.File);
+        if (verbose)
+            command.Add("--verbose");
+        if (takeOver)
+            command.Add("--reboot");
+        if (user is not null)
+            command.AddRange(["--user", user]);
+        return await Daemon.StartAsync(command);
+    }
+
+    /// <summary>Ends dcp with its supervisor, which holds the other end of the standard input while it runs.</summary>
+    private static async Task EndWithSupervisorAsync(Pooler pooler)
+    {
+        try
+        {
+            await using var input = Console.OpenStandardInput();
+            var nothing = new byte[1];
+            while (await input.ReadAsync(nothing) > 0) { }
+        }
+        finally
+        {
+            pooler.Shutdown(ShutdownMode.Immediate);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using System.CommandLine;
+using Dcp.Server.Config;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>The argument that names a configuration: a file, a URL, or nothing if variables describe one.</summary>
+internal sealed class SourceArgument(string name, EnvironmentVariables variables)
+{
+    private readonly Argument<string?> _file = new(name)
+    {
+        Description =
+            $"A file in PgBouncer's dialect, or a database as {DatabaseUrl.Form}. Without one, dcp reads "
+            + "DATABASE_URL: see 'dcp help environment'.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    internal void AddTo(Command command)
+    {
+        command.Arguments.Add(_file);
+        command.Validators.Add(result =>
+        {
+            var file = result.GetValue(_file);
+            if (file is not null && variables.HasAny(EnvironmentVariables.CommandLine))
+                result.AddError("name either a configuration file or a URL, not both");
+            else if (file is "" || ConfigSource.Find(file, variables) is null)
+                result.AddError("name a configuration file or a database's URL, or set DATABASE_URL");
+        });
+    }
+
+    internal ConfigSource Read(ParseResult parsed) => ConfigSource.Find(parsed.GetValue(_file), variables)!;
+}

@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text.RegularExpressions;
+using Dcp.Server.Config.Table;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cli.Commands;
+
+/// <summary>
+/// Reports the errors of a command line, one per line, and where to find help. The help itself would hide them.
+/// </summary>
+internal static partial class UsageErrors
+{
+    private const string NoCommand = "Required command was not provided.";
+
+    /// <summary>
+    /// The command line asks for nothing yet (<c>dcp</c>, <c>dcp workload</c>), so the answer is the help.
+    /// </summary>
+    internal static bool AskForHelp(ParseResult parsed) =>
+        parsed.UnmatchedTokens.Count == 0 && parsed.Errors.All(error => error.Message == NoCommand);
+
+    /// <summary>
+    /// A word in the place of a file that looks like an option; null if there is none. A file with such a name has to
+    /// follow <c>--</c>.
+    /// </summary>
+    internal static string? MistypedOption(ParseResult parsed) =>
+        parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
+            ? null
+            : parsed
+                .CommandResult.Children.OfType<ArgumentResult>()
+                .Where(result => result.Argument.Name is "file" or "FILE")
+                .SelectMany(result => result.Tokens)
+                .Select(token => token.Value)
+                .FirstOrDefault(value => value is ['-', _, ..]);
+
+    internal static string Describe(ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        var unmatched = parsed.UnmatchedTokens is [var word, ..] ? word : null;
+        var lines = (MistypedOption(parsed) ?? unmatched) is { } first
+            ? [$"{NameOf(parsed)} does not know '{first}'{Suggest(command, first)}"]
+            : parsed.Errors.Select(error => Plain(error.Message)).Distinct();
+        return $"{string.Concat(lines.Select(line => $"dcp: {line}\n"))}See '{NameOf(parsed)} --help'.\n";
+    }
+
+    private static string Suggest(Command command, string word)
+    {
+        var names = word.StartsWith('-')
+            ? command
+                .Options.SelectMany(option => option.Aliases.Prepend(option.Name))
+                .Where(name => name.StartsWith("--", StringComparison.Ordinal))
+            : command.Subcommands.Where(sub => !sub.Hidden).Select(sub => sub.Name);
+        return Closest.Suggestion(word, names);
+    }
+
+    private static string NameOf(ParseResult parsed)
+    {
+        List<string> names = [];
+        var at = parsed.CommandResult;
+        for (; at.Parent is CommandResult parent; at = parent)
+            names.Insert(0, at.Command.Name);
+        return string.Join(' ', names.Prepend(OwnName.IsPgBouncer ? PgBouncerCommand.Name : "dcp"));
+    }
+
+    // Replaces .NET's names of types in the parser's messages, which mean nothing to users.
+    private static string Plain(string message)
+    {
+        var choice = NotOneOf().Match(message);
+        if (choice.Success)
+            return $"'{choice.Groups["word"].Value}' is not allowed; one of {string.Join(", ", Word().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value))} is";
+        var match = NotOfItsType().Match(message);
+        if (!match.Success)
+            return message.TrimEnd('.');
+        var kind =
+            match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "whole number"
+            : match.Groups["type"].Value.Contains("Double", StringComparison.Ordinal) ? "number"
+            : "value of its kind";
+        return $"{match.Groups["option"].Value}: '{match.Groups["word"].Value}' is no {kind}";
+    }
+
+    [GeneratedRegex("^Argument '(?<word>.*)' not recognized\\. Must be one of:(?<words>.*)$", RegexOptions.Singleline)]
+    private static partial Regex NotOneOf();
+
+    [GeneratedRegex("'([^']*)'")]
+    private static partial Regex Word();
+
+    [GeneratedRegex(
+        "^Cannot parse argument '(?<word>.*)' for (option|command) '(?<option>[^']+)' as expected type '(?<type>.*)'\\.$"
+    )]
+    private static partial Regex NotOfItsType();
+}

@@ -1,0 +1,101 @@
+using System.Text.RegularExpressions;
+
+namespace Dcp.Cli.Manual;
+
+/// <summary>
+/// The documentation, which is part of the program. Pages are found by their name, or by a word that they explain, such
+/// as a setting, a column or a message.
+/// </summary>
+internal static partial class ManualTopics
+{
+    private const string Folder = "docs/";
+    private const string Extension = ".md";
+    private const string Index = "README";
+    private const int MostBlocks = 12;
+
+    /// <summary>Pages with tables that explain things by their names; their texts come first.</summary>
+    private static readonly string[] s_reference = ["settings", "show", "messages", "monitoring", "limits"];
+
+    /// <summary>Names of the pages.</summary>
+    internal static IReadOnlyList<string> Pages { get; } =
+    [
+        .. typeof(ManualTopics)
+            .Assembly.GetManifestResourceNames()
+            .Where(name => name.StartsWith(Folder, StringComparison.Ordinal))
+            .Select(name => name[Folder.Length..^Extension.Length])
+            .OrderBy(page => Array.IndexOf(s_reference, page) is >= 0 and var at ? at : s_reference.Length)
+            .ThenBy(page => page, StringComparer.Ordinal),
+    ];
+
+    /// <summary>The manual's text about a topic, or a notice that there is none.</summary>
+    internal static IReadOnlyList<PageBlock> Find(string topic)
+    {
+        var name = topic is "manual" or "topics" ? Index : topic.Replace(' ', '-').ToLowerInvariant();
+        if (Pages.Contains(name))
+            return Read(name);
+        var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
+        PageBlock[] rows = [.. pages.SelectMany(page => Choose(page.Name, page.Blocks, row => IsNamed(row[0], topic)))];
+        if (rows.Length > 0)
+            return rows;
+        PageBlock[] texts =
+        [
+            .. pages
+                .SelectMany(page => Choose(page.Name, page.Blocks, row => row.Any(cell => Has(cell, topic)), topic))
+                .Take(MostBlocks),
+        ];
+        return texts.Length > 0
+            ? texts
+            : [new PageBlock.Missing($"The manual has nothing about {topic}. `dcp help manual` lists its pages.")];
+    }
+
+    /// <summary>
+    /// Finds matching rows of tables, and paragraphs that contain a text, each under the name of its page.
+    /// </summary>
+    private static IEnumerable<PageBlock> Choose(
+        string page,
+        IReadOnlyList<PageBlock> blocks,
+        Func<IReadOnlyList<string>, bool> isWanted,
+        string? text = null
+    )
+    {
+        var section = "";
+        foreach (var block in blocks)
+        {
+            if (block is PageBlock.Heading heading)
+                section = heading.Text;
+            PageBlock? found = block switch
+            {
+                PageBlock.Table table when table.Rows.Any(isWanted) => table with
+                {
+                    Rows = [.. table.Rows.Where(isWanted)],
+                },
+                PageBlock.Paragraph paragraph when text is not null && Has(paragraph.Text, text) => paragraph,
+                _ => null,
+            };
+            if (found is null)
+                continue;
+            yield return new PageBlock.Heading($"{page}: {section}");
+            yield return found;
+        }
+    }
+
+    /// <summary>The cell contains the name; an ellipsis matches any text.</summary>
+    private static bool IsNamed(string cell, string topic) =>
+        Typed()
+            .Matches(cell)
+            .Select(match => Regex.Escape(match.Groups[1].Value).Replace("…", ".+", StringComparison.Ordinal))
+            .Any(pattern => Regex.IsMatch(topic, $"^{pattern}$", RegexOptions.IgnoreCase));
+
+    private static bool Has(string text, string topic) =>
+        text.Replace("`", "", StringComparison.Ordinal).Contains(topic, StringComparison.OrdinalIgnoreCase);
+
+    private static List<PageBlock> Read(string page)
+    {
+        using var stream = typeof(ManualTopics).Assembly.GetManifestResourceStream($"{Folder}{page}{Extension}")!;
+        using StreamReader reader = new(stream);
+        return PageReader.Read(reader.ReadToEnd());
+    }
+
+    [GeneratedRegex("`([^`]+)`")]
+    private static partial Regex Typed();
+}

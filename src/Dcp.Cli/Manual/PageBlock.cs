@@ -1,0 +1,17 @@
+namespace Dcp.Cli.Manual;
+
+/// <summary>A part of a page of the documentation. Texts have no links, and have backticks around code.</summary>
+internal abstract record PageBlock
+{
+    internal sealed record Heading(string Text) : PageBlock;
+
+    /// <param name="Mark">Mark of a list item: <c>- </c> or <c>1. </c>; empty for a paragraph.</param>
+    internal record Paragraph(string Mark, string Text) : PageBlock;
+
+    /// <summary>Says that the manual has nothing about a topic.</summary>
+    internal sealed record Missing(string Text) : Paragraph("", Text);
+
+    internal sealed record Code(IReadOnlyList<string> Lines) : PageBlock;
+
+    internal sealed record Table(IReadOnlyList<string> Header, IReadOnlyList<IReadOnlyList<string>> Rows) : PageBlock;
+}

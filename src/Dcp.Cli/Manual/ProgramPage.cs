@@ -1,0 +1,68 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+
+namespace Dcp.Cli.Manual;
+
+/// <summary><c>dcp(1)</c>: all commands with the text of their <c>--help</c>.</summary>
+internal static class ProgramPage
+{
+    internal const string Name = "dcp";
+
+    internal static string Write(RootCommand root)
+    {
+        ManualText page = new(Name, 1, "distributed connection pooling for PostgreSQL and CockroachDB");
+        page.Section("SYNOPSIS");
+        page.Paragraph("`dcp serve` FILE");
+        page.Paragraph("`dcp check` FILE");
+        page.Paragraph("`dcp` COMMAND [ARGUMENTS] [OPTIONS]");
+        page.Section("DESCRIPTION");
+        page.Paragraph(
+            "dcp stands in front of a database and serves thousands of clients over a few dozen connections. "
+                + "It reads PgBouncer's configuration and speaks its console's language, balances between hosts, "
+                + "and moves a floating address between its own."
+        );
+        page.Paragraph("Called by the name `pgbouncer`, by a link or a copy, it takes PgBouncer's command line.");
+        page.Section("COMMANDS");
+        foreach (var command in root.Subcommands.Where(command => !command.Hidden))
+            Describe(page, command, Name);
+        page.Section("EXIT STATUS");
+        page.Entry("0", "Done, or ended as told.");
+        page.Entry("1", "The input or the configuration is wrong.");
+        page.Entry("2", "The command line is wrong.");
+        page.Entry("3", "A database, an address, a file or a right could not be had.");
+        page.Entry("4", "A check or a drill found a violation.");
+        page.Section("SEE ALSO");
+        page.Paragraph("`dcp.ini`(5). `dcp help manual` lists the pages of the manual, and `dcp help` PAGE shows one.");
+        return page.ToString();
+    }
+
+    private static void Describe(ManualText page, Command command, string before)
+    {
+        var name = $"{before} {command.Name}";
+        var own = command.Subcommands.Where(sub => !sub.Hidden).ToArray();
+        page.Heading(
+            string.Join(
+                ' ',
+                command
+                    .Arguments.Where(argument => !argument.Hidden)
+                    .Select(argument => argument.Name.ToUpperInvariant())
+                    .Prepend(name)
+            )
+        );
+        page.Paragraph(command.Description ?? "");
+        foreach (var argument in command.Arguments.Where(argument => !argument.Hidden))
+            page.Entry(argument.Name.ToUpperInvariant(), argument.Description ?? "");
+        foreach (var option in command.Options.Where(option => !option.Hidden && option is not HelpOption))
+            page.Entry(Term(option), option.Description ?? "");
+        foreach (var sub in own)
+            Describe(page, sub, name);
+    }
+
+    private static string Term(Option option)
+    {
+        var names = string.Join(", ", option.Aliases.Order(StringComparer.Ordinal).Append(option.Name));
+        return option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool)
+            ? names
+            : $"{names} {(option.HelpName ?? option.Name.TrimStart('-')).ToUpperInvariant()}";
+    }
+}

@@ -1,0 +1,52 @@
+using System.CommandLine;
+using System.Runtime.InteropServices;
+
+namespace Dcp.Cli;
+
+/// <summary>
+/// Calls the other program for verbs that this one does not have. The package <c>dcp</c> contains a program without the
+/// verbs for tests and benchmarks, so that none of their code runs in front of a database. The package <c>dcp-tools</c>
+/// has the complete program.
+/// </summary>
+internal static partial class ToolsProgram
+{
+    private const string Package = "dcp-tools";
+
+    /// <summary>Its path in the package, relative to the directory of this program.</summary>
+    private const string Place = "../libexec/dcp/dcp-tools";
+
+    private static readonly string[] s_verbs = ["bench", "demo", "lab", "report", "workload"];
+
+    /// <summary>Commands that only name the other package.</summary>
+    internal static Command[] Placeholders() => [.. s_verbs.Select(name => new Command(name, $"In the package {Package}."))];
+
+    /// <summary>The verb of the complete program at the beginning of these words; null if there is none.</summary>
+    internal static string? VerbOf(ReadOnlySpan<string> words)
+    {
+        if (words is ["help", ..])
+            words = words[1..];
+        return words.Length > 0 && Array.IndexOf(s_verbs, words[0]) >= 0 ? words[0] : null;
+    }
+
+    /// <summary>The words ask for the list of all verbs, which the complete program can describe.</summary>
+    internal static bool IsOverview(ReadOnlySpan<string> words) => words is [] or ["help" or "--help" or "-h" or "-?"];
+
+    /// <summary>Replaces this process with the complete program. Returns only if that is not installed.</summary>
+    internal static void Continue(string[] words)
+    {
+        var program = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, Place));
+        if (File.Exists(program))
+            _ = Execute(program, ["dcp", .. words, null]);
+    }
+
+    /// <summary>Runs a verb of the complete program. Returns only if that is not installed.</summary>
+    internal static int Run(string verb, string[] words, TextWriter errors)
+    {
+        Continue(words);
+        errors.WriteLine($"dcp: 'dcp {verb}' is in the package {Package}, which is not installed here");
+        return ExitCode.OutsideFailed;
+    }
+
+    [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(string program, string?[] words);
+}

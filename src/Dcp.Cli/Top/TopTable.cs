@@ -1,0 +1,133 @@
+namespace Dcp.Cli.Top;
+
+/// <summary>A column of the screen.</summary>
+/// <param name="Title">A <c>&gt;</c> at the beginning marks a column of numbers, which are aligned right.</param>
+/// <param name="Rank">On a narrow screen, columns with the highest rank are removed first; 0 always stays.</param>
+internal readonly record struct TopColumn(string Title, int Rank = 0)
+{
+    internal bool IsNumber => Title.StartsWith('>');
+
+    internal string Heading => Title.TrimStart('>');
+
+    public static implicit operator TopColumn(string title) => new(title);
+}
+
+/// <summary>A table of the screen: a title, and as many columns and as much of each line as fit.</summary>
+internal sealed class TopTable(params TopColumn[] columns)
+{
+    private const int Gap = 2;
+
+    /// <summary>The minimum width of texts, however narrow the screen is.</summary>
+    private const int Least = 14;
+
+    /// <summary>Columns are removed before texts become shorter than this.</summary>
+    private const int Readable = 24;
+
+    private readonly List<TopCell[]> _rows = [];
+    private readonly Dictionary<TopCell[], TopCell> _details = [];
+
+    internal int Count => _rows.Count;
+
+    internal void Add(params TopCell[] row) => _rows.Add(row);
+
+    /// <summary>Adds a line below the last row, which may use the whole width.</summary>
+    internal void AddDetail(TopCell detail) => _details[_rows[^1]] = detail;
+
+    /// <summary>
+    /// The headings, followed by the rows. If a line is too long for the screen, columns are removed, and then the
+    /// longest texts are cut, so that the numbers stay visible.
+    /// </summary>
+    /// <param name="filter">Only show rows with this text; empty for all.</param>
+    internal IEnumerable<TopCell[]> Lines(int width, string filter = "")
+    {
+        var rows = _rows.FindAll(row =>
+            Array.Exists(row, cell => cell.Text.Contains(filter, StringComparison.OrdinalIgnoreCase))
+            || (
+                _details.TryGetValue(row, out var detail)
+                && detail.Text.Contains(filter, StringComparison.OrdinalIgnoreCase)
+            )
+        );
+        if (rows.Count == 0)
+            yield break;
+        var natural = columns
+            .Select((column, i) => Math.Max(column.Heading.Length, rows.Max(row => row[i].Text.Length)))
+            .ToArray();
+        var shown = Choose(natural, rows, width);
+        var widths = shown.Select(i => natural[i]).ToArray();
+        Narrow(shown, widths, width);
+        if (!columns[shown[^1]].IsNumber)
+            widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(one => (long)one + Gap));
+        yield return Line([.. shown.Select(i => new TopCell(columns[i].Heading, TopShade.Heading))], shown, widths);
+        foreach (var row in rows)
+        {
+            yield return Line([.. shown.Select(i => row[i])], shown, widths);
+            if (_details.TryGetValue(row, out var detail))
+                yield return [detail with { Text = CutEnd(detail.Text, Math.Max(1, width)) }];
+        }
+    }
+
+    /// <summary>The indices of the columns that fit.</summary>
+    private int[] Choose(int[] natural, List<TopCell[]> rows, int width)
+    {
+        // Columns that are empty in all rows are removed.
+        List<int> shown =
+        [
+            .. Enumerable
+                .Range(0, columns.Length)
+                .Where(i => columns[i].Rank == 0 || rows.Exists(row => row[i].Text.Length > 0)),
+        ];
+        while (
+            shown.Sum(i => (long)(columns[i].IsNumber ? natural[i] : Math.Min(natural[i], Readable)) + Gap) - Gap
+                > width
+            && shown.MaxBy(i => columns[i].Rank) is var last
+            && columns[last].Rank > 0
+        )
+            shown.Remove(last);
+        return [.. shown];
+    }
+
+    private void Narrow(int[] shown, int[] widths, int width)
+    {
+        // The last text gets what is left.
+        for (
+            var over = widths[..^1].Sum(one => (long)one + Gap) + Math.Min(widths[^1], Least) - width;
+            over > 0;
+            over--
+        )
+        {
+            var longest = -1;
+            for (var i = 0; i < widths.Length - 1; i++)
+            {
+                if (!columns[shown[i]].IsNumber && widths[i] > Least && (longest < 0 || widths[i] > widths[longest]))
+                    longest = i;
+            }
+
+            if (longest < 0)
+                return;
+            widths[longest]--;
+        }
+    }
+
+    /// <summary>Cuts a text in its middle, because the end of a name says more.</summary>
+    private static string Cut(string text, int width) =>
+        text.Length <= width ? text : $"{text[..((width - 1) / 2)]}…{text[^(width - 1 - ((width - 1) / 2))..]}";
+
+    /// <summary>Cuts the last text of a line, whose beginning says more.</summary>
+    private static string CutEnd(string text, int width) => text.Length <= width ? text : $"{text[..(width - 1)]}…";
+
+    private TopCell[] Line(TopCell[] row, int[] shown, int[] widths) =>
+        [
+            .. row.Select(
+                (cell, i) =>
+                    cell with
+                    {
+                        Text =
+                            (
+                                columns[shown[i]].IsNumber ? cell.Text.PadLeft(widths[i])
+                                : i == row.Length - 1 ? CutEnd(cell.Text, widths[i])
+                                : Cut(cell.Text, widths[i]).PadRight(widths[i])
+                            ) + (i == row.Length - 1 ? "" : new string(' ', Gap)),
+                    }
+            ),
+        ];
+}

@@ -1,0 +1,31 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Client;
+using Npgsql;
+
+namespace Dcp.Terminal;
+
+/// <summary>Settings of Npgsql for a <see cref="SimpleQueryClient"/>.</summary>
+internal static class ClientSettings
+{
+    /// <param name="applicationName">Default application name.</param>
+    public static SimpleQuerySettings From(NpgsqlConnectionStringBuilder settings, string applicationName)
+    {
+        var host = settings.Host!;
+        EndPoint endPoint =
+            host[0] is '/' or '@' ? SimpleQuerySettings.SocketOf($"{host}/.s.PGSQL.{settings.Port}")
+            : IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, settings.Port)
+            : new DnsEndPoint(host, settings.Port);
+        ClientEncryption encryption = new(settings.SslMode, host, settings.RootCertificate);
+        return new SimpleQuerySettings(
+            endPoint,
+            settings.Username!,
+            settings.Database!,
+            settings.Password,
+            settings.ApplicationName ?? applicationName
+        )
+        {
+            Encrypt = endPoint is UnixDomainSocketEndPoint ? null : encryption.BeginAsync,
+        };
+    }
+}

@@ -1,0 +1,230 @@
+using System.Globalization;
+using Npgsql;
+
+namespace Dcp.Terminal;
+
+/// <summary>Turns libpq's parameters, by name, into Npgsql's.</summary>
+/// <param name="database">Default database; null for the user's name, as in libpq.</param>
+/// <param name="port">Default port.</param>
+internal sealed class PostgresUriSettings(string? database = null, int port = 5432)
+{
+    private const string Known =
+        "host, port, dbname, user, password, passfile, sslmode, sslnegotiation, sslrootcert, sslcert, sslkey, sslpassword, channel_binding, connect_timeout, "
+        + "application_name, options, load_balance_hosts";
+
+    /// <summary>libpq's word for the authorities that the system trusts.</summary>
+    private const string SystemAuthorities = "system";
+
+    /// <summary>The longest that Npgsql waits, in seconds, if it does not wait for ever.</summary>
+    private const int LongestTimeout = 1024;
+
+    /// <summary>
+    /// libpq's other parameters, then those that Supabase and Vercel put into theirs for Prisma and node-postgres.
+    /// </summary>
+    private static readonly HashSet<string> s_ignored =
+    [
+        "client_encoding",
+        "fallback_application_name",
+        "gssdelegation",
+        "gssencmode",
+        "gsslib",
+        "hostaddr",
+        "keepalives",
+        "keepalives_count",
+        "keepalives_idle",
+        "keepalives_interval",
+        "krbsrvname",
+        "max_protocol_version",
+        "min_protocol_version",
+        "replication",
+        "require_auth",
+        "requirepeer",
+        "ssl_max_protocol_version",
+        "ssl_min_protocol_version",
+        "sslcertmode",
+        "sslcompression",
+        "sslcrl",
+        "sslcrldir",
+        "sslkeylogfile",
+        "sslsni",
+        "target_session_attrs",
+        "tcp_user_timeout",
+        "connection_limit",
+        "pgbouncer",
+        "pool_timeout",
+        "supa",
+        "uselibpqcompat",
+    ];
+
+    // A login behind a pooler whose database is busy may take long, and is measured rather than cut off; a query has no
+    // limit at all.
+    private readonly NpgsqlConnectionStringBuilder _settings = new()
+    {
+        SslMode = SslMode.Prefer,
+        GssEncryptionMode = GssEncryptionMode.Disable,
+        Timeout = 60,
+        CommandTimeout = 0,
+        Pooling = false,
+        NoResetOnClose = true,
+        Multiplexing = false,
+        MaxAutoPrepare = 0,
+    };
+
+    private string[] _hosts = ["localhost"];
+    private int[] _ports = [port];
+    private bool _trustsSystem;
+    private string? _sslMode;
+
+    /// <summary>Parameters that change nothing here, in their order.</summary>
+    public IList<string> Ignored { get; } = [];
+
+    /// <summary>
+    /// Connections are shared by the hosts (<c>load_balance_hosts=random</c>), and not all the first's that can be
+    /// reached.
+    /// </summary>
+    public bool IsSpread { get; private set; }
+
+    /// <summary>Hosts with their ports. After <see cref="Build"/>.</summary>
+    public IReadOnlyList<(string Host, int Port)> Hosts =>
+        [.. _hosts.Select((host, i) => (host, _ports[_ports.Length == 1 ? 0 : i]))];
+
+    /// <exception cref="WorkloadInputException">The parameter is not known, or its value not allowed.</exception>
+    public void Set(string name, string value)
+    {
+        switch (name)
+        {
+            case "host":
+                _hosts = value.Split(',');
+                break;
+            case "port":
+                _ports = [.. value.Split(',').Select(one => one.Length == 0 ? port : Number(name, one, 1, 65535))];
+                break;
+            case "dbname":
+                _settings.Database = value;
+                break;
+            case "user":
+                _settings.Username = value;
+                break;
+            case "password":
+                _settings.Password = value;
+                break;
+            case "passfile":
+                _settings.Passfile = value;
+                break;
+            case "connect_timeout":
+                _settings.Timeout = Math.Min(Number(name, value, 0, int.MaxValue), LongestTimeout);
+                break;
+            case "application_name":
+                _settings.ApplicationName = value;
+                break;
+            case "options":
+                _settings.Options = value;
+                break;
+            case "load_balance_hosts":
+                IsSpread = value switch
+                {
+                    "disable" => false,
+                    "random" => true,
+                    _ => throw Wrong(name, value, "disable or random"),
+                };
+                break;
+            case var other when s_ignored.Contains(other):
+                Ignored.Add(other);
+                break;
+            case var other when SetTls(other, value):
+                break;
+            default:
+                throw new WorkloadInputException($"the URI's parameter '{name}' is not known; these are: {Known}");
+        }
+    }
+
+    /// <summary>False: the parameter is none about encryption.</summary>
+    private bool SetTls(string name, string value)
+    {
+        switch (name)
+        {
+            case "sslmode":
+                _settings.SslMode = ReadSslMode(value);
+                _sslMode = value;
+                break;
+            case "sslnegotiation":
+                _settings.SslNegotiation = value switch
+                {
+                    "postgres" => SslNegotiation.Postgres,
+                    "direct" => SslNegotiation.Direct,
+                    _ => throw Wrong(name, value, "postgres or direct"),
+                };
+                break;
+            case "channel_binding":
+                _settings.ChannelBinding = value switch
+                {
+                    "disable" => ChannelBinding.Disable,
+                    "prefer" => ChannelBinding.Prefer,
+                    "require" => ChannelBinding.Require,
+                    _ => throw Wrong(name, value, "disable, prefer or require"),
+                };
+                break;
+            case "sslrootcert":
+                _trustsSystem = value == SystemAuthorities;
+                _settings.RootCertificate = _trustsSystem ? null : value;
+                break;
+            case "sslcert":
+                _settings.SslCertificate = value;
+                break;
+            case "sslkey":
+                _settings.SslKey = value;
+                break;
+            case "sslpassword":
+                _settings.SslPassword = value;
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>The settings for the first host.</summary>
+    /// <exception cref="WorkloadInputException">Hosts and ports do not go together.</exception>
+    public NpgsqlConnectionStringBuilder Build()
+    {
+        if (_ports.Length != 1 && _ports.Length != _hosts.Length)
+            throw new WorkloadInputException(
+                $"the URI names {_ports.Length} ports for {_hosts.Length} hosts; one port, or one for each host"
+            );
+        if (_hosts.Any(host => host.Length == 0))
+            throw new WorkloadInputException("the URI names a host without a name");
+        if (_trustsSystem && _sslMode is not (null or "verify-full"))
+            throw new WorkloadInputException(
+                $"the URI's sslmode '{_sslMode}' does not go with sslrootcert=system, which needs verify-full"
+            );
+        if (_trustsSystem)
+            _settings.SslMode = SslMode.VerifyFull;
+        (_settings.Host, _settings.Port) = Hosts[0];
+        _settings.Username ??= Environment.UserName;
+        _settings.Database ??= database ?? _settings.Username;
+        return _settings;
+    }
+
+    private static int Number(string name, string value, int minimum, int maximum) =>
+        int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && number >= minimum
+        && number <= maximum
+            ? number
+            : throw Wrong(name, value, $"a number from {minimum} to {maximum}");
+
+    private static WorkloadInputException Wrong(string name, string value, string allowed) =>
+        new($"the URI's {name} '{value}' is not {allowed}");
+
+    private static SslMode ReadSslMode(string value) =>
+        value switch
+        {
+            "disable" => SslMode.Disable,
+            "allow" => SslMode.Allow,
+            "prefer" => SslMode.Prefer,
+            "require" => SslMode.Require,
+            "verify-ca" => SslMode.VerifyCA,
+            "verify-full" => SslMode.VerifyFull,
+            _ => throw Wrong("sslmode", value, "disable, allow, prefer, require, verify-ca or verify-full"),
+        };
+}

@@ -1,0 +1,80 @@
+using System.Text;
+
+namespace Dcp.Terminal;
+
+/// <summary>
+/// A table without a frame, as dbworkload prints it (Python's tabulate, <c>simple</c>): dashes under the headings,
+/// nothing but space between columns, none at the end of a line.
+/// </summary>
+internal static class SimpleTable
+{
+    // A narrower column would be unreadable.
+    private const int Least = 20;
+
+    /// <param name="width">Of the terminal: the last column is broken between words to fit it. Null for no
+    /// limit.</param>
+    public static string Format(
+        IReadOnlyList<Column> columns,
+        IReadOnlyList<IReadOnlyList<string>> rows,
+        int? width = null
+    )
+    {
+        int[] widths = [.. columns.Select((c, i) => rows.Select(r => r[i].Length).Append(c.Heading.Length).Max())];
+        var before = widths[..^1].Sum(one => one + 2);
+        if (width is int limit && before + widths[^1] > limit)
+        {
+            widths[^1] = Math.Max(limit - before, Least);
+            rows =
+            [
+                .. rows.Select(row =>
+                    (IReadOnlyList<string>)
+                        [
+                            .. row.SkipLast(1),
+                            TextWidth.Wrap(row[^1], before + widths[^1], new string(' ', before), before),
+                        ]
+                ),
+            ];
+        }
+
+        StringBuilder text = new();
+        Row(text, columns, widths, [.. columns.Select(c => c.Heading)]);
+        Dashes(text, widths);
+        foreach (var row in rows)
+            Row(text, columns, widths, row);
+        return text.ToString();
+    }
+
+    /// <summary>Names and values without headings, with the dashes below.</summary>
+    public static string FormatPairs(IReadOnlyList<(string Name, string Value)> pairs)
+    {
+        int[] widths = [pairs.Max(p => p.Name.Length), pairs.Max(p => p.Value.Length)];
+        Column[] columns = [new("", IsNumber: false), new("", IsNumber: false)];
+        StringBuilder text = new();
+        foreach (var (name, value) in pairs)
+            Row(text, columns, widths, [name, value]);
+        Dashes(text, widths);
+        return text.ToString();
+    }
+
+    private static void Dashes(StringBuilder text, int[] widths) =>
+        text.AppendJoin("  ", widths.Select(w => new string('-', w))).Append('\n');
+
+    private static void Row(
+        StringBuilder text,
+        IReadOnlyList<Column> columns,
+        int[] widths,
+        IReadOnlyList<string> cells
+    )
+    {
+        var line = string.Join(
+            "  ",
+            cells.Select((c, i) => columns[i].IsNumber ? c.PadLeft(widths[i]) : c.PadRight(widths[i]))
+        );
+        text.Append(line.TrimEnd()).Append('\n');
+    }
+}
+
+/// <summary>
+/// A column of a text table: its heading, and whether its cells are numbers, which stand to the right.
+/// </summary>
+internal readonly record struct Column(string Heading, bool IsNumber = true);

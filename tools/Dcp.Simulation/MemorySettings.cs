@@ -1,0 +1,26 @@
+using Dcp.Net;
+
+namespace Dcp.Simulation;
+
+/// <summary>The settings of a <see cref="MemoryTransport"/>.</summary>
+public sealed record MemorySettings
+{
+    public static readonly MemorySettings Default = new();
+
+    public int Reactors { get; init; } = 1;
+
+    /// <summary>
+    /// With a seed, reactors and deliveries run in random order, and deliveries are cut into pieces. The same seed
+    /// gives the same run. Without one, everything runs in order and in the largest pieces.
+    /// </summary>
+    public int? Seed { get; init; }
+
+    /// <summary>Capacity of one direction of a connection in bytes, like the kernel's buffers.</summary>
+    public int PipeCapacity { get; init; } = 16 * 1024;
+
+    /// <summary>
+    /// A real clock for <see cref="MemoryTransport.StartThreads"/>; null for the transport's own, which
+    /// <see cref="MemoryTransport.Advance"/> moves.
+    /// </summary>
+    public TimeProvider? Clock { get; init; }
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using Dcp.Bench;
+using Dcp.Bench.Copy;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+
+namespace Dcp.Tools.Bench;
+
+/// <summary>
+/// <c>dcp bench copy</c>: transfers large results and large input, through dcp, through PgBouncer and directly.
+/// </summary>
+internal static class BenchCopyCommand
+{
+    internal static Command Create()
+    {
+        BenchVerb<CopyOptions> verb = new(
+            "copy",
+            "COPY out and in: dcp, PgBouncer and no pooler, with the peak of their memory."
+        );
+        verb.Number("--clients", 4, "That copy at once.", (o, v) => o with { Clients = v });
+        verb.Number("--megabytes", 100, "That each of them copies.", (o, v) => o with { Megabytes = v });
+        verb.Number("--rounds", 5, "Runs of each target, in alternating order.", (o, v) => o with { Rounds = v });
+        return verb.Create(
+            async (options, run) => await new CopyRunner(options, run).RunAsync(),
+            BenchJson.Default.CopyReport,
+            Show
+        );
+    }
+
+    private static int Show(CopyReport report)
+    {
+        Console.WriteLine(report.Machine);
+        Console.WriteLine(
+            $"{report.Clients} clients at once, {report.Megabytes} MB each, {report.Rounds} rounds; median (range)"
+        );
+        foreach (var series in report.Series)
+        {
+            var samples = series.Samples;
+            var pooler = samples[0].CpuMicroseconds is null
+                ? ""
+                : $", CPU {Spread.Of(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs a MB"
+                    + $", memory rose by {Spread.Of(samples, sample => sample.PeakBytes!.Value / 1e6).Format("0.0")} MB";
+            Console.WriteLine(
+                $"{series.Direction}: {series.Version}: {Spread.Of(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{pooler}"
+            );
+        }
+
+        foreach (var direction in report.Series.GroupBy(series => series.Direction))
+        {
+            var dcp = direction.First(series => series.Target == BenchOptions.Dcp);
+            var pgbouncer = direction.First(series => series.Target == BenchOptions.PgBouncer);
+            (CopySample Own, CopySample Other)[] pairs = [.. dcp.Samples.Zip(pgbouncer.Samples)];
+            Console.WriteLine(
+                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.Of(pairs, pair => pair.Own.CpuMicroseconds!.Value / pair.Other.CpuMicroseconds!.Value).Format("0.00")}, "
+                    + $"throughput {Spread.Of(pairs, pair => pair.Own.MegabytesPerSecond / pair.Other.MegabytesPerSecond).Format("0.00")}"
+            );
+        }
+
+        return ExitCode.Done;
+    }
+}

@@ -1,0 +1,135 @@
+using System.CommandLine;
+using Dcp.Bench;
+using Dcp.Bench.Cores;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+
+namespace Dcp.Tools.Bench;
+
+/// <summary>
+/// <c>dcp bench cores</c>: runs one busy pool on one reactor and on several, without the kernel's network.
+/// </summary>
+internal static class BenchCoresCommand
+{
+    private static readonly int[] s_modelled = [2, 4, 16, 64];
+
+    internal static Command Create()
+    {
+        BenchVerb<CoresOptions> verb = new(
+            "cores",
+            "The pooler's own work on one core and on more: one hot pool, on a network in memory."
+        );
+        verb.Numbers("--clients", [16, 200], "Numbers of clients, one series each", (o, v) => o with { Clients = v });
+        verb.Numbers("--reactors", [1, 2], "Numbers of reactors; ratios are to the first", (o, v) =>
+            o with
+            {
+                Reactors = v,
+            }
+        );
+        verb.Word(
+            "--mode",
+            CoresRequests.Modes,
+            "What clients send: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
+                + "or prepared (Bind, Execute, Sync of a named statement).",
+            (o, v) => o with { Mode = v }
+        );
+        verb.Number("--pool-size", 16, "Server connections of the pool.", (o, v) => o with { Pool = v });
+        verb.Number("--rounds", 7, "Runs of each, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Number("--seconds", 2, "Length of one run.", (o, v) => o with { Seconds = v });
+        verb.Flag("--pin", "Keeps each reactor on one processor.", o => o with { Pinned = true });
+        verb.Flag("--lock", "Also measures how long the pool's lock is held, which costs a little itself.", o =>
+            o with
+            {
+                Metered = true,
+            }
+        );
+        verb.Add(
+            new Option<double?>("--transaction")
+            {
+                Description =
+                    "Microseconds of CPU of a whole transaction with its system calls, as measured by dcp bench: what 16 and 64 cores would do is computed for that.",
+                HelpName = "US",
+            },
+            (o, v) => o with { Transaction = v }
+        );
+        verb.Number(
+            "--transactions",
+            null,
+            "Instead of all that: so many transactions on one reactor, to count the processor's instructions (valgrind --tool=cachegrind).",
+            (o, v) => o with { Transactions = v }
+        );
+        return verb.Create(MeasureAsync, BenchJson.Default.CoresReport, Show);
+    }
+
+    private static async Task<CoresReport?> MeasureAsync(CoresOptions options, BenchRun run)
+    {
+        if (options.Transactions is not { } transactions)
+            return await new CoresRunner(options, run).RunAsync();
+        await CoresRunner.CountAsync(options, transactions, run.Cancellation);
+        Console.WriteLine($"{transactions} transactions");
+        return null;
+    }
+
+    private static int Show(CoresReport report)
+    {
+        Console.WriteLine(report.Machine);
+        Console.WriteLine(
+            $"{report.Mode}, one pool of {report.Pool}, {report.Rounds} rounds of {report.Seconds} s{(report.Pinned ? ", pinned" : "")}; median (range)"
+        );
+        foreach (var group in report.Series.GroupBy(series => series.Clients))
+        {
+            var first = group.First();
+            foreach (var series in group)
+            {
+                Console.WriteLine(
+                    $"{series.Clients} clients, {series.Reactors} reactor{(series.Reactors == 1 ? "" : "s")}: {Of(series, sample => sample.PerSecond).Format("0")} tx/s, "
+                        + $"{Of(series, Cost).Format("0.000")} us of CPU each, {Of(series, sample => sample.BusyCores).Format("0.00")} cores had, "
+                        + $"{Of(series, sample => sample.Moves).Format("0.000")} moves, {Of(series, sample => sample.Allocated).Format("0.0")} bytes a transaction"
+                );
+                if (report.Metered)
+                {
+                    Console.WriteLine(
+                        $"  lock: taken {Of(series, sample => sample.Holds).Format("0.00")} times a transaction, held {Of(series, sample => sample.HoldMean).Format("0")} ns in the mean, "
+                            + $"p50 {Of(series, sample => sample.HoldP50).Format("0")}, p99 {Of(series, sample => sample.HoldP99).Format("0")}, "
+                            + $"longest {Of(series, sample => sample.HoldMax).Format("0")}; found held {Of(series, sample => sample.Contended).Format("0.0000")}"
+                    );
+                }
+
+                if (series == first)
+                    continue;
+                var wall = Spread.Of(series.Samples.Zip(first.Samples, (more, one) => more.PerSecond / one.PerSecond));
+                var work = Spread.Of(
+                    series.Samples.Zip(first.Samples, (more, one) =>
+                        more.PerCpuSecond / one.PerCpuSecond * series.Reactors / first.Reactors
+                    )
+                );
+                Console.WriteLine(
+                    $"  {series.Reactors} against {first.Reactors}: throughput {wall.Format("0.00")}; with as many cores as reactors {work.Format("0.00")}"
+                );
+                if (report.Metered && first.Reactors == 1 && series.Reactors == 2)
+                    PrintModel(first, series, report.Transaction);
+            }
+        }
+
+        return ExitCode.Done;
+    }
+
+    private static void PrintModel(CoresSeries one, CoresSeries two, double? transaction)
+    {
+        var work = Of(one, Cost).Median;
+        var hold = Of(two, sample => sample.Holds * sample.HoldMean / 1e3).Median;
+        var shared = Math.Max(0, Of(two, Cost).Median - work);
+        foreach (var whole in (double[])[work, .. transaction is { } given ? [given] : Array.Empty<double>()])
+        {
+            CoresModel model = new(whole, shared, hold);
+            Console.WriteLine(
+                $"  model of {whole:0.00} us a transaction, {hold:0.000} us of them under the lock, {shared:0.000} us more when shared: {string.Join(", ", s_modelled.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
+            );
+        }
+    }
+
+    private static double Cost(CoresSample sample) => 1e6 / sample.PerCpuSecond;
+
+    private static Spread Of(CoresSeries series, Func<CoresSample, double> figure) =>
+        Spread.Of(series.Samples.Select(figure));
+}

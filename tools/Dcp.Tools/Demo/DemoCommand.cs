@@ -1,0 +1,83 @@
+using System.CommandLine;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Demo;
+using Dcp.Terminal;
+using Dcp.Workload;
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+using Spectre.Console;
+
+namespace Dcp.Tools.Demo;
+
+/// <summary><c>dcp demo</c>: shows dcp's main purpose in one command; see <see cref="DemoProgram"/>.</summary>
+internal static class DemoCommand
+{
+    public static Command Create()
+    {
+        DemoSizeOptions size = new();
+        Option<string?> database = new("--database")
+        {
+            Description =
+                "Database to use: cockroach or postgres for a new one, or a URI [default: a new one, of 'cockroach' on the PATH or else of the machine's PostgreSQL].",
+            HelpName = "kind|uri",
+        };
+        Option<string?> binary = new("--binary")
+        {
+            Description = "Program for --database cockroach [default: the one on the PATH].",
+            HelpName = "path",
+        };
+        Option<string> output = new("--out")
+        {
+            Description = "Directory for results and report; created if it does not exist.",
+            DefaultValueFactory = _ => "dcp-demo",
+            HelpName = "dir",
+        };
+        Command command = new("demo", "Run the same work directly and through dcp, and report what pooling changes.")
+        {
+            database,
+            binary,
+            output,
+        };
+        size.AddTo(command);
+        return command.Runs(
+            (parsed, interruption) =>
+            {
+                var options = size.Read(parsed, parsed.GetRequiredValue(output)) with
+                {
+                    Database = parsed.GetValue(database),
+                    Binary = parsed.GetValue(binary),
+                };
+                return RunAsync(options, interruption.Token);
+            }
+        );
+    }
+
+    private static async Task<int> RunAsync(DemoOptions options, CancellationToken cancellation)
+    {
+        DemoProgram.Check(options);
+        var directory = OutputDirectory.Check(options.Out);
+        IDemoDisplay display =
+            Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Interactive
+                ? new PlainDisplay(Console.Out, TimeProvider.System)
+                : new TerminalDisplay(AnsiConsole.Console);
+        IReadOnlyList<RunResult> runs = [];
+        await display.RunAsync(async () =>
+            runs = await new DemoProgram(options, display, TimeProvider.System).RunAsync(cancellation)
+        );
+        await Console.Out.WriteLineAsync($"\n{DemoSummary.Format(runs, TextWidth.OfOutput())}\n");
+        var report = directory.Write(runs);
+        await Console.Out.WriteLineAsync($"Results and report: {report}");
+        var complaint = runs.Select(run => run.Partial ?? Complaint(run)).FirstOrDefault(one => one is not null);
+        return complaint is null ? ExitCode.Done : throw new WorkloadFailedException(complaint);
+    }
+
+    /// <summary>
+    /// Cycles that began too late for a fixed rate are reported, but are not an error of the database: other programs
+    /// kept the machine busy.
+    /// </summary>
+    private static string? Complaint(RunResult run) =>
+        run.Options.GetValueOrDefault("rate", "").Length == 0 && RunFailures.Of(run) is { AreTooMany: true } failures
+            ? failures.ToString()
+            : null;
+}

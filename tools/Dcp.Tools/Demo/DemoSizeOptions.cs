@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Demo;
+using Dcp.Terminal;
+
+namespace Dcp.Tools.Demo;
+
+/// <summary>The options for the size of a demo, with the defaults of its two sizes.</summary>
+internal sealed class DemoSizeOptions
+{
+    private readonly Option<bool> _quick = new("--quick")
+    {
+        Description = "A short form: fewer clients, and shorter runs.",
+    };
+    private readonly Option<int?> _connections = Count("--connections", "Connections of the clients", s =>
+        s.Connections
+    );
+    private readonly Option<int?> _pool = new("--pool-size")
+    {
+        Description = "Servers in dcp's pool [default: 4 for each core].",
+        HelpName = "n",
+    };
+    private readonly Option<int?> _workers = Count("--workers", "Worker processes", s => s.Workers);
+    private readonly Option<int?> _rounds = Count("--rounds", "Runs of each target", s => s.Rounds);
+    private readonly Option<double?> _duration = new("--duration")
+    {
+        Description = $"Seconds of a run; the other parts follow it{Default(s => $"{s.Seconds}")}.",
+        HelpName = "s",
+    };
+    private readonly Option<int?> _iterations = new("--iterations")
+    {
+        Description = "Cycles of each run that compares, in all, in place of its length.",
+        HelpName = "n",
+    };
+    private readonly Option<string> _steps = new("--steps")
+    {
+        Description = $"Numbers of clients to draw a curve of{Default(s => string.Join(',', s.Steps))}.",
+        HelpName = "n,n",
+    };
+    private readonly Option<int?> _flights = Count("--flights", "Flights in the database", s => s.Flights);
+
+    internal void AddTo(Command command)
+    {
+        foreach (var number in new[] { _connections, _pool, _workers, _rounds, _iterations, _flights })
+            number.Validators.Add(RequirePositive);
+        Option[] options = [_quick, _connections, _pool, _workers, _rounds, _duration, _iterations, _steps, _flights];
+        foreach (var option in options)
+            command.Options.Add(option);
+    }
+
+    /// <exception cref="Workload.WorkloadInputException">A value is not allowed.</exception>
+    internal DemoOptions Read(ParseResult parsed, string output)
+    {
+        var size = parsed.GetValue(_quick) ? DemoSize.Quick : DemoSize.Full;
+        return new DemoOptions
+        {
+            Connections = parsed.GetValue(_connections) ?? size.Connections,
+            PoolSize = parsed.GetValue(_pool) ?? 4 * Environment.ProcessorCount,
+            Workers = parsed.GetValue(_workers) ?? size.Workers,
+            Rounds = parsed.GetValue(_rounds) ?? size.Rounds,
+            Duration = WorkloadOptions.Seconds(_duration.Name, parsed.GetValue(_duration))
+                ?? TimeSpan.FromSeconds(size.Seconds),
+            Iterations = parsed.GetValue(_iterations),
+            Steps = parsed.GetValue(_steps) is { } given ? WorkloadOptions.Steps(given) : size.Steps,
+            Flights = parsed.GetValue(_flights) ?? size.Flights,
+            Out = output,
+        };
+    }
+
+    private static Option<int?> Count(string name, string what, Func<DemoSize, int> value) =>
+        new(name) { Description = $"{what}{Default(size => $"{value(size)}")}.", HelpName = "n" };
+
+    private static string Default(Func<DemoSize, string> value)
+    {
+        var (full, quick) = (value(DemoSize.Full), value(DemoSize.Quick));
+        return $" [default: {full}{(quick == full ? "" : $", with --quick {quick}")}]";
+    }
+
+    private static void RequirePositive(OptionResult result)
+    {
+        if (result.Tokens.Count == 1 && int.TryParse(result.Tokens[0].Value, out var value) && value < 1)
+            result.AddError($"{result.Option.Name} has to be at least 1.");
+    }
+}

@@ -1,0 +1,88 @@
+using System.CommandLine;
+using System.Net;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Client;
+using Dcp.Lab;
+using Dcp.Lab.Drill;
+
+namespace Dcp.Tools.Lab;
+
+/// <summary>Hidden verbs, which the lab uses to start its own processes.</summary>
+internal static class LabInnerCommands
+{
+    internal static IEnumerable<Command> Create()
+    {
+        yield return new Command("bmc", "The lab's power management.") { Hidden = true }.Runs(
+            async (_, lab, cancellation) =>
+            {
+                await new LabBmc(lab, TimeProvider.System).RunAsync(cancellation);
+                return ExitCode.Done;
+            }
+        );
+        Argument<string> outside = new("outside");
+        Command doors = new("doors", "The ports of the loopback that lead into the lab.") { outside };
+        doors.Hidden = true;
+        yield return doors.Runs(
+            async (parsed, lab, cancellation) =>
+            {
+                await new LabDoors(lab).RunAsync(parsed.GetRequiredValue(outside), cancellation);
+                return ExitCode.Done;
+            }
+        );
+        Option<string?> action = new("--action", "-o") { Description = "Instead of stdin's." };
+        Command fence = new("fence", "The lab's fence agent; options on stdin.") { action };
+        fence.Hidden = true;
+        fence.SetAction(
+            (parsed, _) => LabFenceAgent.RunAsync(Console.In, Console.Out, Console.Error, parsed.GetValue(action))
+        );
+        yield return fence;
+        yield return new Command("probe", "The clients of a drill; told by stdin what to do.") { Hidden = true }.Runs(
+            async (_, _) =>
+            {
+                await new ProbeProgram(Console.In, Console.Out, TimeProvider.System).RunAsync();
+                return ExitCode.Done;
+            }
+        );
+        yield return Sql();
+    }
+
+    private static Command Sql()
+    {
+        Argument<string> user = new("user");
+        Argument<string> database = new("database");
+        Argument<string> address = new("address");
+        Argument<int> port = new("port");
+        Argument<string> statement = new("statement");
+        Command command = new("sql", "Run one statement and print its rows.")
+        {
+            user,
+            database,
+            address,
+            port,
+            statement,
+        };
+        command.Hidden = true;
+        return command.Runs(
+            async (parsed, interruption) =>
+            {
+                IPEndPoint endPoint = new(
+                    IPAddress.Parse(parsed.GetRequiredValue(address)),
+                    parsed.GetRequiredValue(port)
+                );
+                SimpleQuerySettings settings = new(
+                    endPoint,
+                    parsed.GetRequiredValue(user),
+                    parsed.GetRequiredValue(database),
+                    null,
+                    "dcp"
+                );
+                using var client = await SimpleQueryClient.ConnectAsync(settings, interruption.Token);
+                var answer = await client.QueryAsync(parsed.GetRequiredValue(statement), interruption.Token);
+                foreach (var row in answer.Rows)
+                    await Console.Out.WriteLineAsync(string.Join('|', row));
+                return ExitCode.Done;
+            }
+        );
+    }
+}

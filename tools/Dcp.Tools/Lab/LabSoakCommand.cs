@@ -1,0 +1,43 @@
+using System.CommandLine;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Lab;
+using Dcp.Lab.Drill;
+
+namespace Dcp.Tools.Lab;
+
+/// <summary><c>dcp lab soak</c>: exit code 4 if a busy host was treated as lost.</summary>
+internal static class LabSoakCommand
+{
+    private static readonly Option<double> s_minutes = new("--minutes")
+    {
+        Description = "For how long.",
+        DefaultValueFactory = _ => 10,
+    };
+    private static readonly ReportFileOption s_json = new();
+
+    internal static Command Create()
+    {
+        s_minutes.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<double>() is not (> 0 and <= 1440))
+                result.AddError("--minutes takes a number above 0, and 1440 at most");
+        });
+        Command command = new("soak", "Keep every core busy in every host, and check that no host is taken for dead.")
+        {
+            s_minutes,
+            s_json,
+        };
+        return command.Runs(
+            async (parsed, lab, cancellation) =>
+            {
+                SoakRunner runner = new(new LabHosts(lab), Console.Error.WriteLine, TimeProvider.System);
+                var report = await runner.RunAsync(TimeSpan.FromMinutes(parsed.GetValue(s_minutes)), cancellation);
+                await Console.Out.WriteAsync(report.ToText());
+                await s_json.WriteAsync(parsed, report, SoakReportJson.Default.SoakReport);
+                cancellation.ThrowIfCancellationRequested();
+                return report.HasViolations ? ExitCode.Violation : ExitCode.Done;
+            }
+        );
+    }
+}

@@ -1,0 +1,32 @@
+using System.CommandLine;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+
+namespace Dcp.Tools;
+
+/// <summary>Options of a verb, each declared once, with what it sets.</summary>
+internal class OptionSet<T>
+{
+    private readonly List<Option> _options = [];
+    private readonly List<Func<T, ParseResult, T>> _readers = [];
+
+    /// <param name="set">Called if the option has a value.</param>
+    internal Option Add<TValue>(Option<TValue> option, Func<T, TValue, T> set)
+    {
+        _options.Add(option);
+        _readers.Add((values, parsed) => parsed.GetValue(option) is { } given ? set(values, given) : values);
+        return option;
+    }
+
+    internal void Flag(string name, string description, Func<T, T> set) =>
+        Add(new Option<bool>(name) { Description = description }, (values, given) => given ? set(values) : values);
+
+    internal void AddTo(Command command)
+    {
+        foreach (var option in _options)
+            command.Options.Add(option);
+    }
+
+    /// <summary>The values with those that the command line gives.</summary>
+    internal T Read(ParseResult parsed, T values) => _readers.Aggregate(values, (all, read) => read(all, parsed));
+}

@@ -1,0 +1,33 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+
+namespace Dcp.Tools;
+
+/// <summary><c>--json FILE</c>: a report also goes to a file.</summary>
+internal sealed class ReportFileOption : Option<FileInfo?>
+{
+    internal ReportFileOption(string name = "--json", string description = "Also write everything to this file.")
+        : base(name)
+    {
+        Description = description;
+        HelpName = "FILE";
+        Validators.Add(result =>
+        {
+            if (
+                result.Tokens is [{ Value.Length: > 0 } file]
+                && new FileInfo(file.Value).Directory is { Exists: false } directory
+            )
+                result.AddError($"{Name}: there is no directory {directory.FullName}");
+        });
+    }
+
+    /// <summary>Writes the report, if there is a file for it.</summary>
+    internal async Task WriteAsync<T>(ParseResult parsed, T report, JsonTypeInfo<T> json)
+    {
+        if (parsed.GetValue(this) is { } file)
+            await File.WriteAllTextAsync(file.FullName, JsonSerializer.Serialize(report, json), CancellationToken.None);
+    }
+}

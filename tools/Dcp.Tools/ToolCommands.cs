@@ -1,0 +1,14 @@
+using System.CommandLine;
+using Dcp.Tools.Bench;
+using Dcp.Tools.Demo;
+using Dcp.Tools.Lab;
+using Dcp.Tools.Workload;
+
+namespace Dcp.Tools;
+
+/// <summary>The commands that test and measure, which the production executable does not have.</summary>
+internal static class ToolCommands
+{
+    internal static Command[] Create() =>
+        [BenchCommand.Create(), DemoCommand.Create(), LabCommand.Create(), ReportCommand.Create(), WorkloadCommand.Create()];
+}

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Workload;
+using Dcp.Workload.Workloads;
+using Dcp.Workload.Workloads.Script;
+
+namespace Dcp.Tools.Workload;
+
+/// <summary><c>dcp workload init NAME</c>: creates a workload's tables and data.</summary>
+internal static class WorkloadInitCommand
+{
+    internal static Command Create()
+    {
+        Argument<string> name = new("workload") { Description = "Which workload; 'dcp workload list' lists them." };
+        var uri = WorkloadOptions.Uri();
+        Command command = new("init", "Make a workload's tables and data; does nothing if they exist in the same size.")
+        {
+            name,
+            uri,
+        };
+
+        // There is an option for each argument of any workload. If the chosen workload does not have it, the error
+        // lists those that it has.
+        List<Func<ParseResult, (string Name, string? Value)>> readers = [];
+        foreach (
+            var group in WorkloadRegistry
+                .All.SelectMany(w => w.InitArguments.Select(a => (Workload: w.Name, Argument: a)))
+                .Append((Workload: "SQL files", Argument: ScriptWorkload.Scale))
+                .GroupBy(s => s.Argument.Name)
+        )
+        {
+            var argument = group.First().Argument;
+            var description = $"{string.Join(", ", group.Select(s => s.Workload))}: {argument.Meaning}";
+            if (argument.IsFlag)
+            {
+                Option<bool> flag = new("--" + group.Key) { Description = argument.Meaning };
+                command.Options.Add(flag);
+                readers.Add(parsed => (group.Key, parsed.GetValue(flag) ? "true" : null));
+            }
+            else
+            {
+                Option<string> size = new("--" + group.Key)
+                {
+                    Description = $"{description} [default: {argument.Default}]",
+                    HelpName = "n",
+                };
+                command.Options.Add(size);
+                readers.Add(parsed => (group.Key, parsed.GetValue(size)));
+            }
+        }
+
+        return command.Runs(
+            (parsed, interruption) =>
+            {
+                var given = readers
+                    .Select(read => read(parsed))
+                    .Where(a => a.Value is not null)
+                    .ToDictionary(a => a.Name, a => a.Value!);
+                return RunAsync(parsed.GetRequiredValue(name), parsed.GetRequiredValue(uri), given, interruption.Token);
+            }
+        );
+    }
+
+    private static async Task<int> RunAsync(
+        string name,
+        string uri,
+        Dictionary<string, string> given,
+        CancellationToken cancellation
+    )
+    {
+        WorkloadSetup setup = new(TimeProvider.System);
+        ConsoleProgress progress = new();
+        var took = await setup.RunAsync(name, uri, given, progress, cancellation);
+        await Console.Out.WriteLineAsync($"done in {took.TotalSeconds:F1} s");
+        return ExitCode.Done;
+    }
+}

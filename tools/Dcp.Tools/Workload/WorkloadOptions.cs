@@ -1,0 +1,95 @@
+using System.CommandLine;
+using System.Globalization;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Terminal;
+using Dcp.Workload;
+using Dcp.Workload.Workloads;
+
+namespace Dcp.Tools.Workload;
+
+/// <summary>Options that several verbs of <c>dcp workload</c> share, and the parsing of their values.</summary>
+internal static class WorkloadOptions
+{
+    private const double LongestSeconds = 30 * 24 * 3600;
+
+    internal static Option<string> Uri() =>
+        new("--uri")
+        {
+            Description = "What to connect to: postgresql://user:password@host:port/database?sslmode=prefer",
+            HelpName = "uri",
+            Required = true,
+        };
+
+    /// <exception cref="WorkloadInputException">The value is not a valid time.</exception>
+    internal static TimeSpan? Seconds(string option, double? given) =>
+        given switch
+        {
+            null => null,
+            >= 0 and <= LongestSeconds => TimeSpan.FromSeconds(given.Value),
+            _ => throw new WorkloadInputException($"{option}: 0 to {LongestSeconds} seconds are allowed, not {given}"),
+        };
+
+    /// <summary>Reads <c>--steps</c>: numbers with commas between them.</summary>
+    /// <exception cref="WorkloadInputException">The text has another form.</exception>
+    internal static IReadOnlyList<int> Steps(string? given) =>
+        given is null
+            ? []
+            :
+            [
+                .. given
+                    .Split(',')
+                    .Select(text =>
+                        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var step)
+                            ? step
+                            : throw new WorkloadInputException(
+                                $"--steps: '{text}' is not a number of connections; 64,128,256 for instance is allowed"
+                            )
+                    ),
+            ];
+
+    /// <summary>Creates the directory for results in advance.</summary>
+    /// <exception cref="WorkloadInputException">The directory cannot be created.</exception>
+    internal static string? Directory(string? given)
+    {
+        try
+        {
+            return given is null ? null : System.IO.Directory.CreateDirectory(given).FullName;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new WorkloadInputException($"directory '{given}' cannot be made: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Reads <c>--args</c>: a JSON object, or the name of a file with one.</summary>
+    /// <exception cref="WorkloadInputException">The value is neither of these.</exception>
+    internal static IReadOnlyDictionary<string, string> ReadArguments(string? given)
+    {
+        if (given is null)
+            return new Dictionary<string, string>();
+        var text = given.Trim();
+        if (text.StartsWith('{'))
+            return WorkloadArguments.ReadJson(text);
+        try
+        {
+            text = TextFile.Read(given);
+        }
+        catch (WorkloadInputException e)
+        {
+            throw new WorkloadInputException(
+                $"--args is neither a JSON object nor a file that can be read: {e.Message}",
+                e
+            );
+        }
+
+        try
+        {
+            return WorkloadArguments.ReadJson(text);
+        }
+        catch (WorkloadInputException e)
+        {
+            throw new WorkloadInputException($"{given}: {e.Message}", e);
+        }
+    }
+}

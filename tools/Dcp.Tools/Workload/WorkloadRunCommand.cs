@@ -1,0 +1,98 @@
+using System.CommandLine;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Terminal;
+using Dcp.Workload;
+using Dcp.Workload.Results;
+using Dcp.Workload.Running;
+using Dcp.Workload.Sampling;
+
+namespace Dcp.Tools.Workload;
+
+/// <summary><c>dcp workload run NAME</c>: runs a workload and prints the results for its clients.</summary>
+internal static class WorkloadRunCommand
+{
+    internal static Command Create()
+    {
+        WorkloadLoadOptions load = new();
+        var uri = WorkloadOptions.Uri();
+        Option<bool> quiet = new("--quiet", "-q") { Description = "Print no periodic tables." };
+        Option<string> runName = new("--name")
+        {
+            Description = "Name of the run [default: workload and start time].",
+            HelpName = "name",
+        };
+        Option<string> target = new("--target")
+        {
+            Description = "A name for what is connected to; runs are compared by it.",
+            DefaultValueFactory = _ => "direct",
+            HelpName = "name",
+        };
+        Option<string> console = new("--console")
+        {
+            Description = "Admin console of the pooler, asked each second how long clients wait.",
+            HelpName = "uri",
+        };
+        Option<string> sample = new("--sample")
+        {
+            Description =
+                "Sample the database (and with --console the pooler) each second, by this login to it, for reports.",
+            HelpName = "uri",
+        };
+        Option<string> save = new("--save", "-s")
+        {
+            Description = "Directory for NAME.csv (the periodic tables) and NAME.txt (the summary).",
+            HelpName = "dir",
+        };
+        Option<string> output = new("--out")
+        {
+            Description = "Directory for NAME.run.json, from which reports are made.",
+            HelpName = "dir",
+        };
+        Option<bool> json = new("--json") { Description = "Print the result as JSON, and nothing else." };
+        Command command = new("run", "Run a workload and print what its clients saw.") { uri };
+        load.AddTo(command);
+        foreach (var option in new Option[] { quiet, runName, target, console, sample, save, output, json })
+            command.Options.Add(option);
+
+        return command.Runs(
+            (parsed, interruption) =>
+            {
+                var options = load.Read(parsed, parsed.GetRequiredValue(uri)) with
+                {
+                    RunName = parsed.GetValue(runName),
+                    Target = parsed.GetRequiredValue(target),
+                    ConsoleUri = parsed.GetValue(console),
+                };
+                RunOutput places = new(
+                    parsed.GetValue(json),
+                    parsed.GetValue(quiet),
+                    WorkloadOptions.Directory(parsed.GetValue(save)),
+                    WorkloadOptions.Directory(parsed.GetValue(output))
+                );
+                return load.ShowAsync(parsed, metrics =>
+                    RunAsync(options with { Metrics = metrics }, parsed.GetValue(sample), places, interruption)
+                );
+            }
+        );
+    }
+
+    private static async Task<int> RunAsync(
+        RunOptions options,
+        string? sampled,
+        RunOutput output,
+        Interruption interruption
+    )
+    {
+        using (output)
+        {
+            var result = await SampledRun.RunAsync(options, sampled, output, TimeProvider.System, interruption.Token);
+            output.Finish(result);
+            if (interruption.Happened)
+                return interruption.ExitCode;
+            var complaint = result.Partial
+                ?? (RunFailures.Of(result) is { AreTooMany: true } failures ? failures.ToString() : null);
+            return complaint is null ? ExitCode.Done : throw new WorkloadFailedException(complaint);
+        }
+    }
+}
