@@ -1,4 +1,4 @@
-# ./package rpm has put everything into %%{tree_of_dcp}; nothing is built here.
+# ./package rpm stages all files in %%{tree_of_dcp}. Nothing is built here.
 %global __os_install_post %{nil}
 %global debug_package %{nil}
 %global _build_id_links none
@@ -12,26 +12,26 @@ Version: %{version_of_dcp}
 Release: 1
 Summary: Connection pooler for PostgreSQL and CockroachDB
 License: MIT
-# .NET opens it when it needs it, so RPM does not find it by itself. By the file's name: Fedora 45 has it in
-# openssl3-libs, and openssl-libs is OpenSSL 4 there.
+# .NET loads OpenSSL at run time, so RPM cannot detect the dependency. Require it by soname, because Fedora 45
+# ships it in openssl3-libs, and its openssl-libs is OpenSSL 4.
 Requires: libssl.so.3()(64bit)
 Requires(pre): shadow-utils
 Recommends: logrotate
 Recommends: dcp-tools = %{version}-%{release}
 
 %description
-dcp stands in front of a database and serves thousands of clients over a few
-dozen connections. It does the work of PgBouncer (pooling), of HAProxy
-(balancing and health checks) and of hand-written configuration of Corosync
-and Pacemaker (a floating address).
+dcp serves thousands of clients over a few dozen database connections. It
+replaces PgBouncer (connection pooling), HAProxy (load balancing and health
+checks) and hand-written Corosync and Pacemaker configuration (virtual IP
+address failover).
 
 %package tools
-Summary: Workloads, benchmarks and a laboratory for dcp
+Summary: Workloads, benchmarks and a test lab for dcp
 Requires: dcp = %{version}-%{release}
 
 %description tools
-The verbs of dcp that try and measure, and that no database needs in front of
-it: dcp demo, dcp workload, dcp report, dcp bench and dcp lab.
+Commands for evaluating and benchmarking dcp, which are not needed in
+production: dcp demo, dcp workload, dcp report, dcp bench and dcp lab.
 
 %install
 mkdir -p %{buildroot}
@@ -43,7 +43,7 @@ getent passwd dcp >/dev/null || useradd --system --user-group --no-create-home -
 %post
 systemd-tmpfiles --create dcp.conf >/dev/null 2>&1 || :
 systemctl daemon-reload >/dev/null 2>&1 || :
-# A dcp that runs hands over to the new program and keeps its clients.
+# Upgrade a running dcp with an online restart, so that clients stay connected.
 if [ "$1" -gt 1 ] && systemctl --quiet is-active dcp.service; then systemctl reload dcp.service || :; fi
 
 %preun
