@@ -19,23 +19,26 @@ public sealed partial class ConfigurationDocTests
     /// <summary>Long forms of what a value may be, which the page explains once.</summary>
     private static readonly (string Long, string Short)[] s_kinds =
     [
-        (", or -1 for not set", ""),
-        (", one for all hosts or a comma-separated list with one for each", ""),
-        (" that begins with http:// or https://, with or without a path, without user and password", ""),
-        (
-            "the name of an entry of [databases]; cannot use the reserved \"pgbouncer\" database as an auth_dbname",
-            "entry"
-        ),
+        (", or -1 for the default", ""),
+        (", or a comma-separated list with one port per host", ""),
+        ("an http:// or https:// URL without a user name or password", "URL"),
+        ("an entry in [databases]; cannot use the reserved \"pgbouncer\" database as an auth_dbname", "entry"),
+        ($"a comma-separated list of {BindAddress.Allowed}", "addresses"),
+        ("a readable file containing 64 to 128 hexadecimal digits", "key file"),
+        ("a host name, an address, /directory or @name, or a comma-separated list of them", "hosts"),
+        ("a host name, an address, /directory or @name", "host"),
+        ("a directory, @name for an abstract socket, or empty for none", "directory"),
+        ("a user name", "user"),
         ("; not 0", ""),
-        ("0 or 1 (also off/on, no/yes, false/true)", "switch"),
-        ("nothing, or 0 or 1", "switch"),
+        ("0 or 1 (also off/on, no/yes, false/true)", "boolean"),
+        ("no value, 0 or 1", "boolean"),
         ("whole milliseconds, or a number with ms, s, min, h or d", "time in ms"),
         ("whole seconds, or a number with ms, s, min, h or d", "time"),
         ("seconds, or a number with ms, s, min, h or d", "time"),
-        ("a whole number from 0", "number"),
-        ("a whole number from 1", "number"),
+        ("an integer of at least 0", "number"),
+        ("an integer of at least 1", "number"),
         ("a comma-separated list of", "list of"),
-        ("the name of a file", "file"),
+        ("a file name", "file"),
         ("an SQL query", "query"),
         ("any text", "text"),
     ];
@@ -102,7 +105,7 @@ public sealed partial class ConfigurationDocTests
 
     private static string Settings(string part) =>
         GeneratedPart.Table(
-            "setting | takes | default | meaning",
+            "setting | type | default | description",
             from setting in PoolSettings
                 .All.Concat(TimeoutSettings.All)
                 .Concat(AccessSettings.All)
@@ -118,7 +121,7 @@ public sealed partial class ConfigurationDocTests
 
     private static string WithoutEffect() =>
         GeneratedPart.Table(
-            "setting | why",
+            "setting | reason",
             from setting in SettingsTable.All
             where setting.NoEffect is not null
             group $"`{setting.Name}`" by setting.NoEffect into alike
@@ -129,18 +132,20 @@ public sealed partial class ConfigurationDocTests
     private static string Keys<TModel>(IEnumerable<Key<TModel>> keys, bool isOfCheck = false)
         where TModel : class =>
         GeneratedPart.Table(
-            "key | takes | meaning",
+            "key | type | description",
             from key in keys
             where isOfCheck || !s_checkKeys.Contains(key.Name)
             group key by Text(key) into alike
             let names = alike.Select(key => $"`{key.Name}`")
             let takes = alike.Select(key => Short(key.Allowed)).Distinct().ToArray()
-            select $"{string.Join(", ", names)} | {(takes is [var one] ? one : "as there")} | {alike.Key}"
+            select $"{string.Join(", ", names)} | {(takes is [var one] ? one : "varies")} | {alike.Key}"
         );
 
     /// <summary>Pages that it names become links.</summary>
     private static string Text<TModel>(Key<TModel> key)
-        where TModel : class => Page().Replace(key.Meaning, "[$1]($1.md)");
+        where TModel : class => Page().Replace(key.Meaning, page => $"[{Title(page.Value)}]({page.Groups[1]}.md)");
+
+    private static string Title(string page) => Repository.Read(page).Split('\n')[0].TrimStart('#', ' ');
 
     private static string Short(string allowed) =>
         Bytes().Replace(s_kinds.Aggregate(allowed, (text, kind) => text.Replace(kind.Long, kind.Short)), "size");
@@ -148,6 +153,6 @@ public sealed partial class ConfigurationDocTests
     [GeneratedRegex(@"docs/([\w-]+)\.md")]
     private static partial Regex Page();
 
-    [GeneratedRegex("^bytes from .*GB$")]
+    [GeneratedRegex("^[0-9]+ to [0-9]+ bytes, .*GB$")]
     private static partial Regex Bytes();
 }

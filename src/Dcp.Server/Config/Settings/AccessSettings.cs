@@ -57,45 +57,46 @@ internal static class AccessSettings
             Kinds.AuthType,
             s => s.AuthType,
             (s, v) => s with { AuthType = v },
-            "How clients prove who they are: see docs/authentication.md."
+            "Client authentication method. See docs/authentication.md."
         ),
         new TypedSetting<string?>(
             "auth_file",
             Kinds.File,
             s => s.AuthFile,
             (s, v) => s with { AuthFile = v },
-            "File of users and their secrets."
+            "File of user names and passwords or hashes."
         ),
         new TypedSetting<string?>(
             "auth_hba_file =",
             Kinds.File,
             s => s.AuthHbaFile,
             (s, v) => s with { AuthHbaFile = v ?? "" },
-            "File of rules for `auth_type = hba`."
+            "HBA file for `auth_type = hba`."
         ),
         new TypedSetting<string?>(
             "auth_ident_file",
             Kinds.File,
             s => s.AuthIdentFile,
             (s, v) => s with { AuthIdentFile = v },
-            "File of maps from names of the system to users, for these rules."
+            "User name maps for the HBA file."
         ),
         new TypedSetting<string?>(
             "auth_user",
-            new TextKind("the name of a user"),
+            new TextKind("a user name"),
             s => s.AuthUser,
             (s, v) => s with { AuthUser = v },
-            "User with which auth_query asks for users who are not in auth_file."
+            "User that runs auth_query to look up users not in auth_file."
         ),
         new TypedSetting<string?>(
             "auth_dbname",
             new ParsedKind<string?>(
-                $"the name of an entry of [databases]; cannot use the reserved \"{DcpConfig.ConsoleDatabase}\" database as an auth_dbname",
+                $"an entry in [databases]; cannot use the reserved \"{DcpConfig.ConsoleDatabase}\" database as an "
+                    + "auth_dbname",
                 text => text == DcpConfig.ConsoleDatabase ? null : text
             ),
             s => s.AuthDbName,
             (s, v) => s with { AuthDbName = v },
-            "Database in which auth_query runs; the client's own if not set."
+            "Database in which auth_query runs. Default: the client's database."
         ),
         new TypedSetting<string?>(
             "auth_ldap_options",
@@ -109,47 +110,47 @@ internal static class AccessSettings
             Kinds.Query,
             s => s.AuthQuery,
             (s, v) => s with { AuthQuery = v ?? "" },
-            "Query that returns name and secret of the user $1."
+            "Query that returns the name and password hash of user $1."
         ),
         new TypedSetting<string?>(
             "krb_server_keyfile =",
             Kinds.File,
             s => s.KrbServerKeyFile,
             (s, v) => s with { KrbServerKeyFile = v ?? "" },
-            "Keytab of dcp's Kerberos service, for `gss` rules; the system's if empty. See docs/kerberos.md."
+            "Kerberos keytab for `gss` rules. Default: the system keytab. See docs/kerberos.md."
         ),
         new TypedSetting<NameList>(
             "admin_users =",
             Kinds.Names,
             s => s.AdminUsers,
             (s, v) => s with { AdminUsers = v },
-            "Users who may give every command on the console."
+            "Users allowed to run all admin console commands."
         ),
         new TypedSetting<NameList>(
             "stats_users =",
             Kinds.Names,
             s => s.StatsUsers,
             (s, v) => s with { StatsUsers = v },
-            "Users who may only look at the console."
+            "Users with read-only console access."
         ),
         new TypedSetting<TimeSpan>(
             "stats_period = 60",
             Kinds.WholeSeconds,
             s => s.StatsPeriod,
             (s, v) => s with { StatsPeriod = v },
-            "How often averages are made and logged."
+            "Interval for updating and logging averages."
         ),
         new SwitchSetting(
             "log_connections = 1",
             s => s.LogConnections,
             (s, v) => s with { LogConnections = v },
-            "Logs logins, also those of a load balancer's checks."
+            "Logs logins, including load balancer health checks."
         ),
         new SwitchSetting(
             "log_disconnections = 1",
             s => s.LogDisconnections,
             (s, v) => s with { LogDisconnections = v },
-            "Logs why connections ended."
+            "Logs disconnections with their reasons."
         ),
         new SwitchSetting(
             "log_pooler_errors = 1",
@@ -161,7 +162,7 @@ internal static class AccessSettings
             "log_stats = 1",
             s => s.LogStats,
             (s, v) => s with { LogStats = v },
-            "Logs averages each stats_period."
+            "Logs averages every stats_period."
         ),
     ];
 }

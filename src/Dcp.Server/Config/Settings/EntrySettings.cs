@@ -45,39 +45,36 @@ internal static class EntrySettings
             Kinds.Retries,
             s => s.RetryTransactions,
             (s, v) => s with { RetryTransactions = v },
-            "How often a whole transaction that failed with 40001 runs again before its client gets the "
-                + "error (0): see docs/retries.md."
+            "Maximum retries of a transaction after a serialization failure (40001). Default: 0. See docs/retries.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "retry_drained",
             s => s.RunsDrained,
             (s, v) => s with { RunsDrained = v, RunsUnbegun = v },
-            "A request that a draining CockroachDB node has not begun runs on another node (1 with "
-                + "flavor=cockroachdb). 0 also leaves the error to a client whose server ended while idle, on "
-                + "any database: see docs/retries.md."
+            "Retries requests that a draining CockroachDB node never started. Default: 1 with flavor=cockroachdb. On "
+                + "any database, 0 also disables retries after an idle server connection is lost. See docs/retries.md."
         ).PerDatabase(),
         new SwitchSetting(
             "move_sessions",
             s => s.MovesSessions,
             (s, v) => s with { MovesSessions = v },
-            "A client that keeps its server moves to another node with its whole session when its node "
-                + "drains or has too many (1 with flavor=cockroachdb): see docs/cockroachdb.md."
+            "Migrates pinned sessions away from a draining or overfull node. Default: 1 with flavor=cockroachdb. See "
+                + "docs/cockroachdb.md."
         ).PerDatabase(),
         new TypedSetting<QualityOfService>(
             "quality_of_service",
             Kinds.QualityOfService,
             s => s.QualityOfService,
             (s, v) => s with { QualityOfService = v },
-            "`background` waits behind other clients at shared limits and during an overload: see "
-                + "docs/overload.md. CockroachDB's nodes apply all three values too. Not set: they use the "
-                + "cluster's value for the user."
+            "`background` clients queue last at shared limits and under overload. CockroachDB also applies all three "
+                + "values, and defaults to its own value for the user. See docs/overload.md."
         ).PerDatabaseAndUser(),
         new TypedSetting<int>(
             "server_lifetime_jitter",
             new PercentKind(),
             s => s.ServerLifetimeJitter,
             (s, v) => s with { ServerLifetimeJitter = v },
-            "How much earlier a server may be closed, at random, so that they are not all closed at once (0%)."
+            "Maximum random reduction of server_lifetime, so that connections do not expire together. Default: 0%."
         ).PerDatabase(),
     ];
 }

@@ -75,7 +75,7 @@ internal static class NetworkSettings
 {
     /// <summary>As OpenBSD's libtls reads them for PgBouncer; kept as written.</summary>
     private static readonly ParsedKind<NameList> Protocols = new(
-        "a comma-separated list of tlsv1.0, tlsv1.1, tlsv1.2, tlsv1.3, all, secure, legacy; ! before one leaves it out",
+        "a comma-separated list of tlsv1.0, tlsv1.1, tlsv1.2, tlsv1.3, all, secure, legacy; a leading ! excludes one",
         text => TlsChoice.TryProtocols(text, out _) ? new NameList(text) : null
     );
 
@@ -86,8 +86,8 @@ internal static class NetworkSettings
             Kinds.SslMode,
             s => s.ClientTlsSslMode,
             (s, v) => s with { ClientTlsSslMode = v },
-            "TLS with clients: not offered, the client's choice (allow, prefer), required, or with a "
-                + "certificate of the client (verify-ca, verify-full)."
+            "TLS mode for clients. allow and prefer make TLS optional. verify-ca and verify-full also require a client "
+                + "certificate."
         ),
         new TypedSetting<string?>(
             "client_tls_key_file =",
@@ -108,187 +108,186 @@ internal static class NetworkSettings
             Kinds.File,
             s => s.ClientTlsCaFile,
             (s, v) => s with { ClientTlsCaFile = v ?? "" },
-            "Authorities of the clients' certificates."
+            "CA certificates for verifying clients."
         ),
         new TypedSetting<NameList>(
             "client_tls_protocols = secure",
             Protocols,
             s => s.ClientTlsProtocols,
             (s, v) => s with { ClientTlsProtocols = v },
-            "Versions of TLS with clients; `secure` is 1.2 and 1.3."
+            "TLS versions for clients. `secure` means 1.2 and 1.3."
         ),
         new TypedSetting<string?>(
             "client_tls_ciphers = default",
             Kinds.Text,
             s => s.ClientTlsCiphers,
             (s, v) => s with { ClientTlsCiphers = v ?? "" },
-            "Ciphers with clients up to TLS 1.2."
+            "Client ciphers for TLS 1.2 and earlier."
         ),
         new TypedSetting<string?>(
             "client_tls13_ciphers",
             Kinds.Text,
             s => s.ClientTls13Ciphers,
             (s, v) => s with { ClientTls13Ciphers = v },
-            "Ciphers with clients from TLS 1.3 on."
+            "Client ciphers for TLS 1.3."
         ),
         new TypedSetting<string?>(
             "client_tls_ecdhcurve = auto",
             Kinds.Text,
             s => s.ClientTlsEcdhCurve,
             (s, v) => s with { ClientTlsEcdhCurve = v ?? "" },
-            "Curves of the key exchange with clients, by OpenSSL's names, separated by colons."
+            "Colon-separated OpenSSL curve names for ECDH with clients."
         ),
         new TypedSetting<string?>(
             "client_tls_dheparams = auto",
             Kinds.Text,
             s => s.ClientTlsDheParams,
             (s, v) => s with { ClientTlsDheParams = v ?? "" },
-            "DHE key exchange with clients, up to TLS 1.2: `none`, `auto`, or `legacy` with 1,024 bits."
+            "DHE parameters for clients using TLS 1.2 or earlier: `none`, `auto` or `legacy` (1024 bits)."
         ),
         new TypedSetting<TlsRecordsBy>(
             "tls_records = auto",
             Kinds.TlsRecords,
             s => s.TlsRecords,
             (s, v) => s with { TlsRecords = v },
-            "Which code seals the records of TLS 1.3. `openssl` is for audits that want no other; it "
-                + "costs memory, and `-R` leaves such clients with the old process. `auto` is `openssl` on "
-                + "hosts in FIPS mode, otherwise `dcp`."
+            "Implementation that encrypts TLS 1.3 records. Use `openssl` if an audit requires it. It needs more "
+                + "memory, and its clients stay on the old process after an online restart. `auto` means `openssl` in "
+                + "FIPS mode, otherwise `dcp`."
         ),
         new TypedSetting<SslMode>(
             "server_tls_sslmode = prefer",
             Kinds.SslMode,
             s => s.ServerTlsSslMode,
             (s, v) => s with { ServerTlsSslMode = v },
-            "TLS with the database, as libpq's sslmode. Only verify-ca and verify-full check its certificate."
+            "TLS mode for server connections, as in libpq. Only verify-ca and verify-full verify the certificate."
         ),
         new TypedSetting<SslNegotiation>(
             "server_tls_sslnegotiation = postgres",
             Kinds.SslNegotiation,
             s => s.ServerTlsSslNegotiation,
             (s, v) => s with { ServerTlsSslNegotiation = v },
-            "How TLS with the database begins: `direct` saves a round trip, with PostgreSQL 17 and later."
+            "TLS negotiation method. `direct` saves a round trip but requires PostgreSQL 17 or later."
         ),
         new TypedSetting<string?>(
             "server_tls_ca_file =",
             Kinds.File,
             s => s.ServerTlsCaFile,
             (s, v) => s with { ServerTlsCaFile = v ?? "" },
-            "Authorities of the database's certificate."
+            "CA certificates for verifying the database."
         ),
         new TypedSetting<string?>(
             "server_tls_key_file =",
             Kinds.File,
             s => s.ServerTlsKeyFile,
             (s, v) => s with { ServerTlsKeyFile = v ?? "" },
-            "Private key that dcp shows to the database; `%u` stands for the user."
+            "Private key for server_tls_cert_file. `%u` expands to the database user."
         ),
         new TypedSetting<string?>(
             "server_tls_cert_file =",
             Kinds.File,
             s => s.ServerTlsCertFile,
             (s, v) => s with { ServerTlsCertFile = v ?? "" },
-            "Certificate that dcp shows to the database; `%u` stands for the user who logs in there."
+            "Client certificate presented to the database. `%u` expands to the database user."
         ),
         new TypedSetting<NameList>(
             "server_tls_protocols = secure",
             Protocols,
             s => s.ServerTlsProtocols,
             (s, v) => s with { ServerTlsProtocols = v },
-            "Versions of TLS with the database; `secure` is 1.2 and 1.3."
+            "TLS versions for server connections. `secure` means 1.2 and 1.3."
         ),
         new TypedSetting<string?>(
             "server_tls_ciphers = default",
             Kinds.Text,
             s => s.ServerTlsCiphers,
             (s, v) => s with { ServerTlsCiphers = v ?? "" },
-            "Ciphers with the database up to TLS 1.2."
+            "Server connection ciphers for TLS 1.2 and earlier."
         ),
         new TypedSetting<string?>(
             "server_tls13_ciphers",
             Kinds.Text,
             s => s.ServerTls13Ciphers,
             (s, v) => s with { ServerTls13Ciphers = v },
-            "Ciphers with the database from TLS 1.3 on."
+            "Server connection ciphers for TLS 1.3."
         ),
         new TypedSetting<NetworkList>(
             "accept_proxy_from =",
             new ParsedKind<NetworkList>(
-                "a comma-separated list of addresses and networks, as in 10.0.0.0/8",
+                "a comma-separated list of addresses and networks, such as 10.0.0.0/8",
                 NetworkList.Parse
             ),
             s => s.AcceptProxyFrom,
             (s, v) => s with { AcceptProxyFrom = v },
-            "Addresses of load balancers that send the client's own address in a PROXY header, version 1 or 2. "
-                + "Logins from them without a header, and headers from elsewhere, are refused. See docs/load-balancing.md."
+            "Load balancers that send a PROXY protocol header (v1 or v2). dcp rejects their logins without a header, "
+                + "and headers from other addresses. See docs/load-balancing.md."
         ),
         new TypedSetting<int>(
             "pkt_buf = 4096",
             new SizeKind(1),
             s => s.PktBuf,
             (s, v) => s with { PktBuf = v },
-            "Size of a buffer."
+            "Packet buffer size."
         ).NeedsRestart(),
         new TypedSetting<int>(
             "max_packet_size = 2147483647",
             new SizeKind(256),
             s => s.MaxPacketSize,
             (s, v) => s with { MaxPacketSize = v },
-            "The longest message that dcp lets through."
+            "Maximum size of a protocol message."
         ),
         new CountSetting(
             "sbuf_loopcnt = 5",
             s => s.SbufLoopCnt,
             (s, v) => s with { SbufLoopCnt = v },
-            "Buffers handled for one connection before the next gets its turn; 0 is unlimited."
+            "Maximum buffers processed for one connection before moving to the next; 0 means unlimited."
         ),
         new SwitchSetting(
             "tcp_defer_accept = 1",
             s => s.TcpDeferAccept,
             (s, v) => s with { TcpDeferAccept = v },
-            "Lets the kernel keep a client until it has sent something."
+            "Defers accepting a connection until the client sends data."
         ),
         new TypedSetting<int>(
             "tcp_socket_buffer = 0",
             new SizeKind(0),
             s => s.TcpSocketBuffer,
             (s, v) => s with { TcpSocketBuffer = v },
-            "Size of a socket's buffers in the kernel; 0 leaves it to the system."
+            "Kernel socket buffer size; 0 uses the system default."
         ),
         new SwitchSetting(
             "tcp_keepalive = 1",
             s => s.TcpKeepAlive,
             (s, v) => s with { TcpKeepAlive = v },
-            "Probes idle connections, to notice that the other end has vanished."
+            "Enables TCP keepalives to detect dead peers."
         ),
         new TypedSetting<int>(
             "tcp_keepcnt = 0",
             new IntegerKind(0, 127),
             s => s.TcpKeepCnt,
             (s, v) => s with { TcpKeepCnt = v },
-            "Lost probes until a connection is closed; 0 leaves it to the system."
+            "Unanswered keepalives before a connection is closed; 0 uses the system default."
         ),
         new TypedSetting<TimeSpan>(
             "tcp_keepidle = 0",
             Kinds.WholeSeconds,
             s => s.TcpKeepIdle,
             (s, v) => s with { TcpKeepIdle = v },
-            "Idle time until the first probe; 0 leaves it to the system, whose two hours are also how long a "
-                + "vanished client keeps its locks. While an answer is being sent, only tcp_user_timeout or "
-                + "query_timeout ends the wait."
+            "Idle time before the first keepalive. 0 uses the system default, so a dead client can hold its locks for "
+                + "two hours. While dcp is sending a result, only tcp_user_timeout or query_timeout ends the wait."
         ),
         new TypedSetting<TimeSpan>(
             "tcp_keepintvl = 0",
             Kinds.WholeSeconds,
             s => s.TcpKeepIntvl,
             (s, v) => s with { TcpKeepIntvl = v },
-            "Time between probes; 0 leaves it to the system."
+            "Interval between keepalives; 0 uses the system default."
         ),
         new TypedSetting<TimeSpan>(
             "tcp_user_timeout = 0",
             Kinds.Milliseconds,
             s => s.TcpUserTimeout,
             (s, v) => s with { TcpUserTimeout = v },
-            "How long sent data may stay unacknowledged, a bare number in milliseconds; 0 leaves it to the system."
+            "How long sent data may remain unacknowledged; 0 uses the system default."
         ),
     ];
 }

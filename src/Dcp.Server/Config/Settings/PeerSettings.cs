@@ -24,22 +24,22 @@ internal static class PeerSettings
             ),
             s => s.PeerDnsName,
             (s, v) => s with { PeerDnsName = v ?? "" },
-            "A name with the addresses of all dcp behind one load balancer. They pass cancel requests to each "
-                + "other: see docs/kubernetes.md."
+            "DNS name that resolves to all dcp instances behind a load balancer, so that they can forward cancel "
+                + "requests. See docs/kubernetes.md."
         ).NeedsRestart(),
         new TypedSetting<int>(
             "peer_port = 6433",
             Kinds.Port,
             s => s.PeerPort,
             (s, v) => s with { PeerPort = v },
-            "Port for those requests, at the addresses of listen_addr. The same on all peers."
+            "Port on listen_addr for forwarded cancel requests. All peers must use the same port."
         ).NeedsRestart(),
         new TypedSetting<SigningKey?>(
             "peer_key_file",
             new KeyFileKind(),
             s => s.PeerKey,
             (s, v) => s with { PeerKey = v },
-            "Key that encrypts and authenticates those requests. `openssl rand -hex 32` makes one."
+            "Key that encrypts and authenticates forwarded cancel requests. Generate it with `openssl rand -hex 32`."
         ),
         new SwitchSetting(
             "peer_divide_limit = 0",

@@ -117,199 +117,202 @@ internal static class PoolSettings
             Kinds.PoolMode,
             s => s.PoolMode,
             (s, v) => s with { PoolMode = v },
-            "When a server becomes free for another client: when the client disconnects, after each "
-                + "transaction, or after each statement."
+            "When a server connection returns to the pool: when the client disconnects, after each transaction, or "
+                + "after each statement."
         ).PerDatabaseAndUser(),
         new CountSetting(
             "max_client_conn = 100",
             s => s.MaxClientConn,
             (s, v) => s with { MaxClientConn = v },
-            "The most clients."
+            "Maximum number of client connections."
         ),
         new TypedSetting<int>(
             "default_pool_size = 20",
             Kinds.PoolSize,
             s => s.DefaultPoolSize,
             (s, v) => s with { DefaultPoolSize = v },
-            "The most servers of a pool. 0 is unlimited, `auto` finds the size by itself: see docs/pool-size.md."
+            "Maximum server connections per pool. 0 means unlimited; `auto` adjusts the size automatically. See "
+                + "docs/pool-size.md."
         ).PerDatabaseAndUser("pool_size"),
         new TypedSetting<int>(
             "auto_pool_size_min = 2",
             Kinds.AutoBound,
             s => s.AutoPoolSizeMin,
             (s, v) => s with { AutoPoolSizeMin = v },
-            "Lower bound of `auto`."
+            "Minimum automatic pool size."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "auto_pool_size_max = 100",
             Kinds.AutoBound,
             s => s.AutoPoolSizeMax,
             (s, v) => s with { AutoPoolSizeMax = v },
-            "Upper bound of `auto`."
+            "Maximum automatic pool size."
         ).PerDatabase(zeroIsUnset: true),
         new CountSetting(
             "min_pool_size = 0",
             s => s.MinPoolSize,
             (s, v) => s with { MinPoolSize = v },
-            "Servers that a pool keeps open while it has a client or a forced user."
+            "Minimum server connections in a pool that has a client or a forced user."
         ).PerDatabase(),
         new CountSetting(
             "reserve_pool_size = 0",
             s => s.ReservePoolSize,
             (s, v) => s with { ReservePoolSize = v },
-            "Further servers of a pool, for clients that wait too long; 0 is none."
+            "Extra server connections allowed after reserve_pool_timeout; 0 allows none."
         ).PerDatabaseAndUser(alias: "reserve_pool"),
         new TimeSetting(
             "reserve_pool_timeout = 5",
             s => s.ReservePoolTimeout,
             (s, v) => s with { ReservePoolTimeout = v },
-            "How long a client waits before the reserve is used; 0 switches the reserve off."
+            "How long a client waits before the reserve pool is used; 0 disables it."
         ),
         new CountSetting(
             "max_db_connections = 0",
             s => s.MaxDbConnections,
             (s, v) => s with { MaxDbConnections = v },
-            "The most servers of a database, over all users."
+            "Maximum server connections per database, across all users."
         ).PerDatabase(zeroIsUnset: true),
         new CountSetting(
             "max_host_connections = 0",
             s => s.MaxHostConnections,
             (s, v) => s with { MaxHostConnections = v },
-            "The most servers at one database host, over all databases and users. If entries have limits for it, "
-                + "the smallest counts. See docs/pool-size.md."
+            "Maximum server connections per database host, across all databases and users. If entries disagree, the "
+                + "lowest limit applies. See docs/pool-size.md."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "host_guaranteed = 50",
             new IntegerKind(0, 100),
             s => s.HostGuaranteed,
             (s, v) => s with { HostGuaranteed = v },
-            "Percentage of an even share of max_host_connections that each database of the file always has. The rest "
-                + "goes where clients wait."
+            "Percentage of an equal share of max_host_connections guaranteed to each configured database. The rest is "
+                + "allocated on demand."
         ),
         new CountSetting(
             "server_connect_rate = 0",
             s => s.ServerConnectRate,
             (s, v) => s with { ServerConnectRate = v },
-            "The most servers that are opened to a database in a second."
+            "Maximum new server connections per second, per database."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<LimitScope>(
             "limit_scope = node",
             Kinds.LimitScope,
             s => s.LimitScope,
             (s, v) => s with { LimitScope = v },
-            "Whether max_db_connections and pool sizes hold for this node or for all nodes of [cluster] together."
+            "Whether max_db_connections and pool sizes apply per node or cluster-wide."
         ).PerDatabase("scope"),
         new TypedSetting<int>(
             "cluster_guaranteed = 50",
             new IntegerKind(1, 100),
             s => s.ClusterGuaranteed,
             (s, v) => s with { ClusterGuaranteed = v },
-            "Percentage of an even share of such a limit that each node always has. The rest goes where clients wait."
+            "Percentage of an equal share of a cluster-wide limit guaranteed to each node. The rest is allocated on "
+                + "demand."
         ),
         new CountSetting(
             "max_db_client_connections = 0",
             s => s.MaxDbClientConnections,
             (s, v) => s with { MaxDbClientConnections = v },
-            "The most clients of a database."
+            "Maximum client connections per database."
         ).PerDatabase(zeroIsUnset: true),
         new CountSetting(
             "max_user_connections = 0",
             s => s.MaxUserConnections,
             (s, v) => s with { MaxUserConnections = v },
-            "The most servers of a user, over all databases."
+            "Maximum server connections per user, across all databases."
         ).PerUser(zeroIsUnset: true),
         new CountSetting(
             "max_user_client_connections = 0",
             s => s.MaxUserClientConnections,
             (s, v) => s with { MaxUserClientConnections = v },
-            "The most clients of a user."
+            "Maximum client connections per user."
         ).PerUser(zeroIsUnset: true),
         new SwitchSetting(
             "server_round_robin = 0",
             s => s.ServerRoundRobin,
             (s, v) => s with { ServerRoundRobin = v },
-            "Uses the server that was idle longest, not the one used last."
+            "Reuses idle server connections in FIFO instead of LIFO order."
         ),
         new TypedSetting<NameList>(
             "track_extra_parameters = IntervalStyle",
             Kinds.Names,
             s => s.TrackExtraParameters,
             (s, v) => s with { TrackExtraParameters = v },
-            "Further parameters of a session that follow the client, where the database does not report them."
+            "Additional startup parameters to accept when ignore_startup_parameters is set."
         ).NeedsRestart(),
         new TypedSetting<NameList>(
             "ignore_startup_parameters =",
             Kinds.Names,
             s => s.IgnoreStartupParameters,
             (s, v) => s with { IgnoreStartupParameters = v },
-            "Startup parameters of clients that are dropped instead of refused."
+            "Startup parameters to ignore. If set, dcp rejects other unknown ones, as PgBouncer does."
         ),
         new SwitchSetting(
             "disable_pqexec = 0",
             s => s.DisablePqExec,
             (s, v) => s with { DisablePqExec = v },
-            "Refuses the simple query protocol."
+            "Disables the simple query protocol."
         ).NeedsRestart(),
         new SwitchSetting(
             "application_name_add_host = 0",
             s => s.ApplicationNameAddHost,
             (s, v) => s with { ApplicationNameAddHost = v },
-            "Adds the client's address to application_name."
+            "Appends the client's address to application_name."
         ),
         new CountSetting(
             "max_prepared_statements = 200",
             s => s.MaxPreparedStatements,
             (s, v) => s with { MaxPreparedStatements = v },
-            "Prepared statements that a server keeps for its clients; 0 leaves them to the clients."
+            "Maximum prepared statements cached per server connection; 0 disables tracking of protocol-level "
+                + "statements."
         ),
         new TypedSetting<TransactionState>(
             "transaction_state = follow",
             Kinds.TransactionState,
             s => s.TransactionState,
             (s, v) => s with { TransactionState = v },
-            "What happens to what a client leaves in its session: see docs/transaction-pooling.md."
+            "How transaction pooling handles session state. See docs/transaction-pooling.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "server_clean_always = 0",
             s => s.ServerCleanAlways,
             (s, v) => s with { ServerCleanAlways = v },
-            "Cleans a server between any two clients, and not only between different logins: see docs/security.md."
+            "Resets a server connection between any two clients, not only between different logins. See "
+                + "docs/security.md."
         ).PerDatabase(),
         new TimeSetting(
             "server_audit_delay = 60",
             s => s.ServerAuditDelay,
             (s, v) => s with { ServerAuditDelay = v },
-            "Time between two checks, in each pool, that a free server has no session state that dcp has missed; 0 "
-                + "checks after every transaction."
+            "How often each pool audits an idle connection for session state that dcp missed; 0 audits after every "
+                + "transaction."
         ).PerDatabase(),
         new TypedSetting<int>(
             "retry_serialization = 0",
             Kinds.Retries,
             s => s.RetrySerialization,
             (s, v) => s with { RetrySerialization = v },
-            "How often a single statement that failed with 40001 runs again before its client gets the "
-                + "error: see docs/retries.md."
+            "Maximum retries of a single statement after a serialization failure (40001). See docs/retries.md."
         ).PerDatabase(),
         new TypedSetting<int>(
             "scram_iterations = 4096",
             new IntegerKind(1, int.MaxValue),
             s => s.ScramIterations,
             (s, v) => s with { ScramIterations = v },
-            "Iterations when dcp makes a SCRAM secret of a plain password."
+            "Iteration count for SCRAM secrets derived from plain-text passwords."
         ),
         new TypedSetting<string?>(
             "login_notify_message =",
             Kinds.Text,
             s => s.LoginNotifyMessage,
             (s, v) => s with { LoginNotifyMessage = v ?? "" },
-            "A notice that each client gets after its login."
+            "Notice sent to each client after login."
         ),
         new TypedSetting<TimeSpan>(
             "query_wait_notify = 5",
             Kinds.WholeSeconds,
             s => s.QueryWaitNotify,
             (s, v) => s with { QueryWaitNotify = v },
-            "How long a client waits for a server before it gets a notice about that; 0 is never."
+            "How long a client waits before being notified that it is queued; 0 disables the notice."
         ),
     ];
 }

@@ -95,32 +95,32 @@ internal static class ProcessSettings
     [
         new TypedSetting<NameList>(
             "listen_addr =",
-            new ParsedKind<NameList>("a comma-separated list of addresses or names, * for all", text => new(text)),
+            new ParsedKind<NameList>("a comma-separated list of addresses or host names, or *", text => new(text)),
             s => s.ListenAddr,
             (s, v) => s with { ListenAddr = v },
-            "Addresses to listen on for TCP. `*` is all; without any, dcp listens on its Unix socket only."
+            "TCP addresses to listen on; `*` means all. If empty, dcp listens only on its Unix socket."
         ).NeedsRestart(),
         new TypedSetting<int>(
             "listen_port = 6432",
             Kinds.Port,
             s => s.ListenPort,
             (s, v) => s with { ListenPort = v },
-            "Port for TCP, and the number in the name of the Unix socket."
+            "TCP port, also used in the Unix socket's name."
         ).NeedsRestart(),
         new TypedSetting<int>(
             "listen_backlog = 128",
             new IntegerKind(0, 65_535),
             s => s.ListenBacklog,
             (s, v) => s with { ListenBacklog = v },
-            "Connections that wait in the kernel until dcp accepts them."
+            "Length of the kernel's accept queue."
         ).NeedsRestart(),
         new TypedSetting<string?>(
             "unix_socket_dir = /tmp",
             new TextKind("a directory, @name for an abstract socket, or empty for none"),
             s => s.UnixSocketDir,
             (s, v) => s with { UnixSocketDir = v ?? "" },
-            "Directory of the Unix socket, for clients and for databases without `host`. `@name` is an "
-                + "abstract socket, empty is none."
+            "Unix socket directory, for clients and for entries without `host`. `@name` is an abstract socket. An "
+                + "empty value disables the socket."
         ).NeedsRestart(),
         new TypedSetting<int>(
             "unix_socket_mode = 0777",
@@ -131,7 +131,7 @@ internal static class ProcessSettings
         ).NeedsRestart(),
         new TypedSetting<string?>(
             "unix_socket_group =",
-            new TextKind("the name of a group"),
+            new TextKind("a group name"),
             s => s.UnixSocketGroup,
             (s, v) => s with { UnixSocketGroup = v ?? "" },
             "Group that owns the Unix socket."
@@ -147,114 +147,114 @@ internal static class ProcessSettings
             new IntegerKind(0, PeerConfig.LargestId),
             s => s.PeerId,
             (s, v) => s with { PeerId = v },
-            "Number of this process among its [peers]; 0 is none."
+            "ID of this process in [peers]; 0 disables peering."
         ),
         new TypedSetting<string?>(
             "logfile =",
             Kinds.File,
             s => s.LogFile,
             (s, v) => s with { LogFile = v ?? "" },
-            "File to which the log is appended."
+            "Log file, opened for appending."
         ),
         new TypedSetting<LogFormat>(
             "log_format = text",
             Kinds.LogFormat,
             s => s.LogFormat,
             (s, v) => s with { LogFormat = v },
-            "`text` writes PgBouncer's lines, `json` one object a line."
+            "`text` is PgBouncer's format; `json` writes one object per line."
         ).NeedsRestart(),
         new TypedSetting<ConsoleColumns>(
             "console_columns = auto",
             Kinds.ConsoleColumns,
             s => s.ConsoleColumns,
             (s, v) => s with { ConsoleColumns = v },
-            "`pgbouncer` gives the console exactly PgBouncer's columns, `dcp` some more. `auto` is "
-                + "`pgbouncer` if the program is called by that name."
+            "`pgbouncer` shows only PgBouncer's console columns; `dcp` adds more. `auto` means `pgbouncer` if the "
+                + "binary has that name."
         ),
         new TypedSetting<string?>(
             "pidfile =",
             Kinds.File,
             s => s.PidFile,
             (s, v) => s with { PidFile = v ?? "" },
-            "File that holds the process id while the process runs."
+            "File in which to write the process ID."
         ).NeedsRestart(),
         new TypedSetting<string?>(
             "user",
-            new TextKind("the name of a user of the system"),
+            new TextKind("a user name"),
             s => s.User,
             (s, v) => s with { User = v },
-            "Account of the system to change to after a start as root."
+            "Unix user to switch to when started as root."
         ).NeedsRestart(),
         new TypedSetting<string?>(
             "job_name = pgbouncer",
             Kinds.Text,
             s => s.JobName,
             (s, v) => s with { JobName = v ?? "" },
-            "Name of the service on Windows (also written service_name)."
+            "Windows service name (alias: service_name)."
         ).NeedsRestart(),
         new TypedSetting<string?>(
             "conffile",
             Kinds.File,
             s => s.ConfFile,
             (s, v) => s with { ConfFile = v },
-            "File that RELOAD reads."
+            "Configuration file that RELOAD reads."
         ),
         new TypedSetting<string?>(
             "resolv_conf =",
             Kinds.File,
             s => s.ResolvConf,
             (s, v) => s with { ResolvConf = v ?? "" },
-            "A resolv.conf other than the system's."
+            "Path of a custom resolv.conf."
         ).NeedsRestart(),
         new SwitchSetting(
             "syslog = 0",
             s => s.Syslog,
             (s, v) => s with { Syslog = v },
-            "Also sends the log to syslog."
+            "Also logs to syslog."
         ),
         new TypedSetting<string?>(
             "syslog_ident = pgbouncer",
             Kinds.Text,
             s => s.SyslogIdent,
             (s, v) => s with { SyslogIdent = v ?? "" },
-            "Name of its lines there."
+            "Program name in syslog."
         ),
         new TypedSetting<string?>(
             "syslog_facility = daemon",
             Kinds.Text,
             s => s.SyslogFacility,
             (s, v) => s with { SyslogFacility = v ?? "" },
-            "Their facility: auth, authpriv, daemon, user, local0 to local7."
+            "Syslog facility: auth, authpriv, daemon, user, or local0 to local7."
         ),
         new TypedSetting<int>(
             "verbose",
             new IntegerKind(0, 100),
             s => s.Verbose,
             (s, v) => s with { Verbose = v },
-            "1 also logs each attempt to connect to the database, how long clients take to log in, and the "
-                + "lines that log_connections and log_disconnections leave out."
+            "1 also logs server connection attempts, client login times, and the lines that log_connections and "
+                + "log_disconnections suppress."
         ),
         new SwitchSetting(
             "strict = 0",
             s => s.Strict,
             (s, v) => s with { Strict = v },
-            "Makes it an error if an address, a directory, `auth_file` or a line of it is missing or "
-                + "wrong. Otherwise dcp warns and serves with the rest."
+            "Treats a missing or invalid address, directory, `auth_file` or line in that file as an error. Otherwise "
+                + "dcp warns and continues."
         ),
         new TypedSetting<int>(
             "reactors = auto",
             new AutoKind(new IntegerKind(1, 1_024)),
             s => s.Reactors,
             (s, v) => s with { Reactors = v },
-            "Event loops, each with a thread. `auto` is one for every four cores, at least one, which "
-                + "leaves the others to the database."
+            "Number of event loop threads. `auto` means one per four cores (at least one), leaving the rest to the "
+                + "database."
         ).NeedsRestart(),
         new TypedSetting<TransportChoice>(
             "transport = auto",
             Kinds.Transport,
             s => s.Transport,
             (s, v) => s with { Transport = v },
-            "How dcp reads and writes. `auto` is io_uring if the kernel allows it, otherwise sockets."
+            "Network I/O method. `auto` uses io_uring if the kernel allows it, otherwise sockets."
         ).NeedsRestart(),
     ];
 }

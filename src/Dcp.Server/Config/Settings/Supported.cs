@@ -7,9 +7,9 @@ namespace Dcp.Server.Config;
 public static class Supported
 {
     private static readonly Dictionary<string, string> SettingsWithout = Expand(
-        ("it names a service of Windows", ["job_name"]),
-        ("names are looked up by the system", ["resolv_conf", "dns_nxdomain_ttl", "dns_zone_check_period"]),
-        ("buffers have a fixed size and messages of any length are streamed", ["pkt_buf", "sbuf_loopcnt"])
+        ("it names a Windows service", ["job_name"]),
+        ("dcp uses the system resolver", ["resolv_conf", "dns_nxdomain_ttl", "dns_zone_check_period"]),
+        ("buffers have a fixed size, and longer messages are streamed", ["pkt_buf", "sbuf_loopcnt"])
     );
 
     /// <summary>The reason why a setting of [pgbouncer] has no effect; null if it has.</summary>

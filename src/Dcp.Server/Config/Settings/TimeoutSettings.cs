@@ -64,7 +64,8 @@ internal static class TimeoutSettings
             Kinds.Query,
             s => s.ServerResetQuery,
             (s, v) => s with { ServerResetQuery = v ?? "" },
-            "Query that cleans a server when a client of session pooling disconnects; empty is none."
+            "Query that resets a server connection when its client disconnects, in session pooling. An empty value "
+                + "disables it."
         ),
         new SwitchSetting(
             "server_reset_query_always = 0",
@@ -76,181 +77,178 @@ internal static class TimeoutSettings
             "server_check_delay = 30",
             s => s.ServerCheckDelay,
             (s, v) => s with { ServerCheckDelay = v },
-            "How long a server may be idle before it is checked ahead of its next use; 0 is always."
+            "Idle time after which a server connection is checked before reuse; 0 always checks."
         ),
         new TypedSetting<string?>(
             "server_check_query = <empty>",
             Kinds.Query,
             s => s.ServerCheckQuery,
             (s, v) => s with { ServerCheckQuery = v ?? "" },
-            "Query of that check. `<empty>` sends an empty query, nothing switches the check off."
+            "Query that checks a server connection. `<empty>` sends an empty query. A blank value disables the check."
         ),
         new SwitchSetting(
             "server_fast_close = 0",
             s => s.ServerFastClose,
             (s, v) => s with { ServerFastClose = v },
-            "In session pooling, closes a server that has to be replaced as soon as its transaction ends."
+            "In session pooling, closes an obsolete server connection as soon as its transaction ends."
         ),
         new TimeSetting(
             "server_lifetime = 3600",
             s => s.ServerLifetime,
             (s, v) => s with { ServerLifetime = v },
-            "Age at which a free server is closed; 0 is after one use. Until then it keeps what ALTER "
-                + "ROLE ... SET and ALTER DATABASE ... SET said at its login; RECONNECT replaces it at once."
+            "Age at which an unused server connection is closed; 0 closes it after one use. ALTER ROLE ... SET and "
+                + "ALTER DATABASE ... SET affect only new connections; use RECONNECT to apply them sooner."
         ).PerDatabase(zeroIsUnset: true),
         new TimeSetting(
             "server_idle_timeout = 600",
             s => s.ServerIdleTimeout,
             (s, v) => s with { ServerIdleTimeout = v },
-            "How long a server may be idle before it is closed."
+            "Closes server connections that are idle for longer than this."
         ),
         new TimeSetting(
             "server_connect_timeout = 15",
             s => s.ServerConnectTimeout,
             (s, v) => s with { ServerConnectTimeout = v },
-            "Time for connecting and logging in to a server."
+            "Timeout for connecting and logging in to the database."
         ),
         new TimeSetting(
             "server_login_retry = 15",
             s => s.ServerLoginRetry,
             (s, v) => s with { ServerLoginRetry = v },
-            "How long dcp waits after a refused login to the database. Clients get the error in the meantime."
+            "Delay before retrying a rejected database login. Meanwhile, clients receive the error."
         ),
         new TimeSetting(
             "client_login_timeout = 60",
             s => s.ClientLoginTimeout,
             (s, v) => s with { ClientLoginTimeout = v },
-            "Time for a client to log in, and for an unreachable database to come back before new clients are "
-                + "refused; 0 is unlimited."
+            "Timeout for client logins; 0 disables it. Also how long a database may be unreachable before new clients "
+                + "are rejected."
         ),
         new TimeSetting(
             "client_idle_timeout = 0",
             s => s.ClientIdleTimeout,
             (s, v) => s with { ClientIdleTimeout = v },
-            "How long a client may be idle before it is disconnected."
+            "Disconnects clients that are idle for longer than this."
         ).PerUser(zeroIsUnset: true),
         new TimeSetting(
             "client_lifetime = 0",
             s => s.ClientLifetime,
             (s, v) => s with { ClientLifetime = v },
-            "Age at which a client's connection is closed between two transactions, so that the client connects "
-                + "again, perhaps to another node; 0 is never. Some are closed at 80 % of it. See docs/kubernetes.md."
+            "Age at which a client is disconnected between transactions, so that it can reconnect, possibly to another "
+                + "node; 0 disables this. Some are disconnected at 80% of this age. See docs/kubernetes.md."
         ).PerDatabaseAndUser(),
         new TimeSetting(
             "query_timeout = 0",
             s => s.QueryTimeout,
             (s, v) => s with { QueryTimeout = v },
-            "Time for a query, its wait for a server included."
+            "Timeout for a query, including its wait for a server connection."
         ).PerUser(zeroIsUnset: true),
         new TimeSetting(
             "query_wait_timeout = 120",
             s => s.QueryWaitTimeout,
             (s, v) => s with { QueryWaitTimeout = v },
-            "How long a client may wait for a server. If the log says that clients waiting for an "
-                + "advisory lock fill the pool, enlarge it, or give the clients that use the lock an entry of "
-                + "their own in [databases]."
+            "How long a client may wait for a server connection. If the log reports that advisory lock waiters fill "
+                + "the pool, enlarge the pool or give them their own database entry."
         ).PerDatabaseAndUser(),
         new TimeSetting(
             "queue_timeout = 0",
             s => s.QueueTimeout,
             (s, v) => s with { QueueTimeout = v },
-            "How long a request may wait for a server before it fails with an ordinary error. The client "
-                + "stays connected; 0 is unlimited. See docs/overload.md."
+            "How long a request may wait for a server connection before it fails; 0 means unlimited. The client stays "
+                + "connected. See docs/overload.md."
         ).PerDatabaseAndUser(),
         new TimeSetting(
             "abandoned_timeout = 30",
             s => s.AbandonedTimeout,
             (s, v) => s with { AbandonedTimeout = v },
-            "How long a statement keeps its server's place in the pool after its client has disconnected. "
-                + "Then dcp closes the server; 0 is unlimited. See docs/overload.md."
+            "How long a disconnected client's statement may occupy a server connection before dcp closes it; 0 means "
+                + "unlimited. See docs/overload.md."
         ).PerDatabase(),
         new TimeSetting(
             "cancel_wait_timeout = 10",
             s => s.CancelWaitTimeout,
             (s, v) => s with { CancelWaitTimeout = v },
-            "How long a cancel request may wait."
+            "Timeout for forwarding a cancel request."
         ),
         new TimeSetting(
             "idle_transaction_timeout = 0",
             s => s.IdleTransactionTimeout,
             (s, v) => s with { IdleTransactionTimeout = v },
-            "How long a client may be idle in a transaction. This also frees the locks of a client whose "
-                + "host has vanished."
+            "How long a client may be idle in a transaction. This also releases a dead client's locks."
         ).PerUser(zeroIsUnset: true),
         new TimeSetting(
             "transaction_timeout = 0",
             s => s.TransactionTimeout,
             (s, v) => s with { TransactionTimeout = v },
-            "Time for a whole transaction, also if it is a single statement."
+            "Timeout for a transaction, including single-statement transactions."
         ).PerUser(zeroIsUnset: true),
         new TimeSetting(
             "pinned_idle_timeout = 0",
             s => s.PinnedIdleTimeout,
             (s, v) => s with { PinnedIdleTimeout = v },
-            "How long a client may be idle while its session keeps a server. This also ends a client "
-                + "that holds an advisory lock while it works on another connection, as migrations do."
+            "How long a client may be idle while pinned to a server connection. This also disconnects migration tools "
+                + "that hold an advisory lock while working on another connection."
         ),
         new TimeSetting(
             "log_slow_statements = 0",
             s => s.LogSlowStatements,
             (s, v) => s with { LogSlowStatements = v },
-            "Logs each statement that takes longer, without its values; 0 is never. See docs/logs.md."
+            "Logs statements that take longer than this, without their values; 0 disables it. See docs/logs.md."
         ),
         new SwitchSetting(
             "track_statements = 0",
             s => s.TrackStatements,
             (s, v) => s with { TrackStatements = v },
-            "Lists the statements that took most time in the last hour, without their values. See docs/monitoring.md."
+            "Tracks the most time-consuming statements of the last hour, without their values. See docs/monitoring.md."
         ),
         new TimeSetting(
             "suspend_timeout = 10",
             s => s.SuspendTimeout,
             (s, v) => s with { SuspendTimeout = v },
-            "Time for buffers to empty during SUSPEND; then connections are closed."
+            "How long SUSPEND waits for buffers to flush before closing connections."
         ),
         new TimeSetting(
             "autodb_idle_timeout = 3600",
             s => s.AutoDbIdleTimeout,
             (s, v) => s with { AutoDbIdleTimeout = v },
-            "How long a database made from `*` may be unused before it is forgotten."
+            "Idle time after which a database created from `*` is removed."
         ),
         new TimeSetting(
             "pool_idle_timeout = 0",
             s => s.PoolIdleTimeout,
             (s, v) => s with { PoolIdleTimeout = v },
-            "How long a pool may be empty before it is forgotten."
+            "Idle time after which an empty pool is removed."
         ),
         new TimeSetting(
             "dns_max_ttl = 15",
             s => s.DnsMaxTtl,
             (s, v) => s with { DnsMaxTtl = v },
-            "How long the addresses of a host name are used before it is looked up again."
+            "How long DNS results are cached."
         ),
         new TimeSetting(
             "dns_nxdomain_ttl = 15",
             s => s.DnsNxDomainTtl,
             (s, v) => s with { DnsNxDomainTtl = v },
-            "How long a failed look-up is remembered."
+            "How long failed DNS lookups are cached."
         ),
         new TimeSetting(
             "dns_zone_check_period = 0",
             s => s.DnsZoneCheckPeriod,
             (s, v) => s with { DnsZoneCheckPeriod = v },
-            "How often the serial numbers of zones are checked."
+            "Interval between checks of DNS zone serial numbers."
         ),
         new TimeSetting(
             "file_check_period = 0",
             s => s.FileCheckPeriod,
             (s, v) => s with { FileCheckPeriod = v },
-            "How often dcp looks whether a file of its configuration, users, rules or certificates has "
-                + "changed, and then reloads."
+            "How often dcp checks its configuration, user, HBA and certificate files, and reloads if they changed."
         ),
         new TimeSetting(
             "shutdown_notice = 0",
             s => s.ShutdownNotice,
             (s, v) => s with { ShutdownNotice = v },
-            "How long dcp keeps serving after it was told to end, while /ready says 503, so that a load "
-                + "balancer sends new clients elsewhere."
+            "How long dcp keeps serving after a shutdown request. Meanwhile /ready returns 503, so that load balancers "
+                + "send new clients elsewhere."
         ),
     ];
 }

@@ -3,7 +3,7 @@ namespace Dcp.Server.Config.Table;
 /// <summary>A number, or <c>auto</c> to let dcp choose it (<see cref="PoolerSettings.Auto"/>).</summary>
 internal sealed class AutoKind(IntegerKind number) : ValueKind<int>
 {
-    public override string Allowed => $"auto, or {number.Allowed}";
+    public override string Allowed => $"auto or {number.Allowed}";
 
     public override bool TryParse(string text, out int value)
     {

@@ -21,71 +21,71 @@ internal static class CheckKeys
                 "check",
                 Kinds.Check,
                 (c, v) => c with { Method = v },
-                "`tcp` (and `check` alone) connects, `pgsql` begins a login, `query` runs a query, `http` sends a GET."
+                "`tcp` (or a bare `check`) connects, `pgsql` starts a login, `query` runs a query, `http` sends a GET."
             ),
-            Key("inter", Kinds.CheckTime, (c, v) => c with { Inter = v }, "Time between two checks (2s)."),
+            Key("inter", Kinds.CheckTime, (c, v) => c with { Inter = v }, "Check interval. Default: 2s."),
             Key(
                 "fastinter",
                 Kinds.CheckTime,
                 (c, v) => c with { FastInter = v },
-                "The same while the host is going up or down."
+                "Check interval while the host is going up or down."
             ),
-            Key("downinter", Kinds.CheckTime, (c, v) => c with { DownInter = v }, "The same while the host is down."),
+            Key("downinter", Kinds.CheckTime, (c, v) => c with { DownInter = v }, "Interval while the host is down."),
             Key(
                 "rise",
                 s_count,
                 (c, v) => c with { Rise = v },
-                "Checks in a row that must pass before a host is up again (2)."
+                "Consecutive successful checks that mark a host up. Default: 2."
             ),
             Key(
                 "fall",
                 s_count,
                 (c, v) => c with { Fall = v },
-                "Checks in a row that must fail before a host is down (3)."
+                "Consecutive failed checks that mark a host down. Default: 3."
             ),
             Key(
                 "check_timeout",
                 Kinds.CheckTime,
                 (c, v) => c with { Timeout = v },
-                "Time for one check; inter if not set."
+                "Timeout for one check. Default: inter."
             ),
-            Key("check_user", Kinds.Text, (c, v) => c with { User = v }, "User of `pgsql` and `query` checks."),
+            Key("check_user", Kinds.Text, (c, v) => c with { User = v }, "User for `pgsql` and `query` checks."),
             Key(
                 "check_password",
                 Kinds.Text,
                 (c, v) => c with { Password = v is null ? null : new Secret(v) },
-                "Password of `query` checks."
+                "Password for `query` checks."
             ),
-            Key("check_dbname", Kinds.Text, (c, v) => c with { DbName = v }, "Database of `pgsql` and `query` checks."),
+            Key("check_dbname", Kinds.Text, (c, v) => c with { DbName = v }, "Database for `pgsql` or `query` checks."),
             Key(
                 "check_query",
                 Kinds.Query,
                 (c, v) => c with { Query = v ?? "" },
-                "What a `query` check asks (`SELECT 1`)."
+                "Query for `query` checks. Default: `SELECT 1`."
             ),
             Key(
                 "check_expect",
                 Kinds.Text,
                 (c, v) => c with { Expect = v },
-                "What the first cell of the answer must begin with; any answer will do if not set."
+                "Required prefix of the result's first value. By default, any result passes."
             ),
             Key(
                 "check_status",
                 new IntegerKind(100, 599),
                 (c, v) => c with { Status = v },
-                "Status that an HTTP check must give; 200 to 399 if not set."
+                "Expected HTTP status. Default: 200 to 399."
             ),
             Key(
                 "agent_port",
                 Kinds.Port,
                 (c, v) => c with { AgentPort = v },
-                "Port of an agent in HAProxy's form, which may say up, down, drain, maint, ready or N%."
+                "Port of a HAProxy-style agent that replies up, down, drain, maint, ready or N%."
             ),
             Key(
                 "agent_inter",
                 Kinds.CheckTime,
                 (c, v) => c with { AgentInter = v },
-                "Time between two questions to the agent (2s)."
+                "Agent check interval. Default: 2s."
             ),
             .. ReadsKeys.All.OfType<Key<TModel>>(),
         ];

@@ -21,7 +21,7 @@ internal static class Closest
     {
         var suggestion = Suggestion(word, known);
         return hasSecret && suggestion.Length == 0
-            ? $"unknown {what} (not shown, as it may belong to a password; values with blanks stand in single quotes)"
+            ? $"unknown {what} (hidden because it may be part of a password; put values with spaces in single quotes)"
             : $"unknown {what} \"{SettingsTable.Shorten(word)}\"{suggestion}";
     }
 
@@ -29,7 +29,7 @@ internal static class Closest
     public static string UnknownWithList(string what, string word, IEnumerable<string> known, bool hasSecret)
     {
         var text = Unknown(what, word, known, hasSecret);
-        return Find(word, known) is null ? $"{text}; allowed are {string.Join(", ", known)}" : text;
+        return Find(word, known) is null ? $"{text}; expected one of {string.Join(", ", known)}" : text;
     }
 
     /// <summary>The value of this key is secret.</summary>

@@ -12,23 +12,22 @@ internal static class DatabaseKeys
             "dbname",
             Kinds.Text,
             (d, v) => d with { DbNameAsWritten = v },
-            "Name of the database at the host; the entry's own name if not set."
+            "Database name on the host. Default: the entry's name."
         ),
         Key(
             "host",
             new HostsKind(list: true),
             (d, v) => d with { Host = v },
-            "Name, address, or `/directory` or `@name` of a Unix socket; several are separated by "
-                + "commas. unix_socket_dir if not set."
+            "Comma-separated host names, addresses or Unix sockets (`/directory`, `@name`). Default: unix_socket_dir."
         ),
         Key(
             "port",
             new ParsedKind<IReadOnlyList<int>>(
-                "1 to 65535, one for all hosts or a comma-separated list with one for each",
+                "1 to 65535, or a comma-separated list with one port per host",
                 ReadPorts
             ),
             (d, v) => d with { Ports = v },
-            "Port of the hosts (5432), or a list with one for each."
+            "One port for all hosts, or one per host. Default: 5432."
         ),
         Key(
             "user",
@@ -40,12 +39,15 @@ internal static class DatabaseKeys
             "password",
             Kinds.Text,
             (d, v) => d with { Password = v is null ? null : new Secret(v) },
-            "Password of the forced user; from auth_file if not set."
+            "Password of the forced user. Default: from auth_file."
         ),
         .. PasswordKeys.All,
-        Key("auth_user", Kinds.Text, (d, v) => d with { AuthUser = v }, "As the setting, for this database."),
-        Key("auth_query", Kinds.Query, (d, v) => d with { AuthQuery = v }, "As the setting, for this database."),
-        Key("auth_dbname", Kinds.Text, (d, v) => d with { AuthDbName = v }, "As the setting, for this database."),
+        Key("auth_user", Kinds.Text, (d, v) => d with { AuthUser = v },
+            "Overrides the global setting for this database."),
+        Key("auth_query", Kinds.Query, (d, v) => d with { AuthQuery = v },
+            "Overrides the global setting for this database."),
+        Key("auth_dbname", Kinds.Text, (d, v) => d with { AuthDbName = v },
+            "Overrides the global setting for this database."),
         .. from setting in SettingsTable.Declared
         where setting.IsPerDatabase
         select new OwnKey<DatabaseConfig>(
@@ -61,35 +63,35 @@ internal static class DatabaseKeys
                 ReadSignals
             ),
             (d, v) => d with { AutoPoolSignals = v },
-            "Where `auto` reads how loaded the hosts are: `query` asks PostgreSQL, http a CockroachDB "
-                + "node: see docs/pool-size.md."
+            "Source of load metrics for automatic pool sizing: `query` for PostgreSQL, HTTP for CockroachDB. See "
+                + "docs/pool-size.md."
         ),
         Key(
             "auto_pool_cores",
             Kinds.Count,
             (d, v) => d with { AutoPoolCores = v },
-            "Cores of each host, for auto_pool_signals=query."
+            "CPU cores per host, for auto_pool_signals=query."
         ),
         Key(
             "cancel_abandoned",
             Kinds.Boolean,
             (d, v) => d with { CancelsAbandoned = v },
-            "Cancels what still runs in the database for a client that has disconnected, so that its "
-                + "server is free sooner (0). See docs/overload.md."
+            "Cancels a disconnected client's running statement to free its server connection sooner. Default: 0. See "
+                + "docs/overload.md."
         ),
         Key(
             "harmless_functions",
             Kinds.Names,
             (d, v) => d with { HarmlessFunctions = v },
-            "Functions and procedures that leave nothing in a session, although dcp cannot prove it. Calls of them "
-                + "cost no question and no cleaning. If one does leave something, the next client gets it."
+            "Functions and procedures trusted to leave no session state, so calls need no state query or reset. Any "
+                + "state they do leave leaks to the next client."
         ),
         Key(
             "follower_reads",
             Kinds.Boolean,
             (d, v) => d with { FollowerReads = v },
-            "Reads from the nearest replicas of CockroachDB, some seconds in the past: with `reads` what that allows, "
-                + "otherwise everything, and writes are refused (0). See docs/cockroachdb.md."
+            "Reads slightly stale data from the nearest CockroachDB replica. Without `reads`, this applies to all "
+                + "statements and writes are rejected. Default: 0. See docs/cockroachdb.md."
         ),
         Key(
             "by_application",
@@ -98,14 +100,13 @@ internal static class DatabaseKeys
                 ApplicationEntries.Parse
             ),
             (d, v) => d with { ByApplication = v },
-            "Clients with one of these application names are served by another entry: `report:reports, "
-                + "nightly*:reports`."
+            "Routes clients to another entry by application name: `report:reports, nightly*:reports`."
         ),
         Key(
             "listen",
             Kinds.Binds,
             (d, v) => d with { Listen = v },
-            "Further addresses, such as `*:5001`, where clients get this entry if they ask for its database: see "
+            "Additional addresses, such as `*:5001`, on which this entry serves clients that request its database. See "
                 + "docs/replacing-haproxy.md."
         ),
         .. IdentityKeys.All,
@@ -113,19 +114,20 @@ internal static class DatabaseKeys
             "connect_query",
             Kinds.Query,
             (d, v) => d with { ConnectQuery = v },
-            "Query that runs on each new server before its first use."
+            "Query to run on each new server connection."
         ),
         Key(
             "load_balance_hosts",
             Kinds.LoadBalanceHosts,
             (d, v) => d with { LoadBalanceHosts = v },
-            "How one of several hosts is chosen for a new server (round-robin): see docs/load-balancing.md."
+            "Algorithm that picks the host for a new server connection. Default: round-robin. See "
+                + "docs/load-balancing.md."
         ),
         Key(
             "target_session_attrs",
             Kinds.SessionAttrs,
             (d, v) => d with { GivenSessionAttrs = v },
-            "What a host must be, as in libpq (any). dcp asks it."
+            "Required role of the host, as in libpq. Default: any."
         ),
         Key(
             "flavor",
@@ -136,55 +138,57 @@ internal static class DatabaseKeys
                     Flavor = v,
                     Own = v == Flavor.CockroachDb ? d.Own : d.Own.Without(CockroachDefaults.Key),
                 },
-            "`cockroachdb` changes the defaults of several keys: see docs/cockroachdb.md."
+            "`cockroachdb` changes several defaults. See docs/cockroachdb.md."
         ),
         Key(
             "virtual_clusters",
             Kinds.Names,
             (d, v) => d with { VirtualClusters = v },
-            "CockroachDB's virtual clusters that clients may choose; `*` is any: see docs/cockroachdb.md."
+            "CockroachDB virtual clusters that clients may select; `*` allows all. See docs/cockroachdb.md."
         ),
         Key(
             "locality",
             new ParsedKind<Locality?>(Locality.Allowed, Locality.Parse),
             (d, v) => d with { Locality = v },
-            "Where dcp is, in CockroachDB's words. Nearer nodes come first."
+            "dcp's CockroachDB locality. Nearer nodes are preferred."
         ),
         Key(
             "node_list",
             new FlagKind("cluster"),
             (d, v) => d with { FollowsNodeList = v },
-            "`cluster` also uses the nodes that CockroachDB lists. dcp asks as check_user, or user."
+            "Discovers additional nodes from CockroachDB, logging in as check_user or user."
         ),
         Key(
             "node_list_inter",
             Kinds.Period,
             (d, v) => d with { NodeListInter = v },
-            "Time between two looks at that list (10s)."
+            "Node discovery interval. Default: 10s."
         ),
         Key(
             "node_vcpus",
             Kinds.Count,
             (d, v) => d with { NodeVcpus = v },
-            "vCPUs of one host, with which `dcp check` judges the size of the pool."
+            "vCPUs per host, which `dcp check` compares with the pool size."
         ),
         Key(
             "slowstart",
             Kinds.Seconds,
             (d, v) => d with { SlowStart = v },
-            "Time in which a host that came back gets its full share."
+            "Time for a recovered host to ramp up to its full share."
         ),
         Key(
             "on_marked_down",
             new FlagKind("shutdown-sessions"),
             (d, v) => d with { CutsWhenDown = v },
-            "Closes all servers of a host that is found down, if another can take over. Otherwise those "
-                + "in use stay with their clients."
+            "Closes all connections to a host that is marked down, if another host can take over. Otherwise, "
+                + "connections in use stay open."
         ),
-        Key("client_encoding", Kinds.Text, (d, v) => d with { ClientEncoding = v }, "Startup parameter for servers."),
-        Key("datestyle", Kinds.Text, (d, v) => d with { DateStyle = v }, "Startup parameter for servers."),
-        Key("timezone", Kinds.Text, (d, v) => d with { TimeZone = v }, "Startup parameter for servers."),
-        Key("application_name", Kinds.Text, (d, v) => d with { ApplicationName = v }, "Startup parameter for servers."),
+        Key("client_encoding", Kinds.Text, (d, v) => d with { ClientEncoding = v },
+            "Startup parameter for server connections."),
+        Key("datestyle", Kinds.Text, (d, v) => d with { DateStyle = v }, "Startup parameter for server connections."),
+        Key("timezone", Kinds.Text, (d, v) => d with { TimeZone = v }, "Startup parameter for server connections."),
+        Key("application_name", Kinds.Text, (d, v) => d with { ApplicationName = v },
+            "Startup parameter for server connections."),
         .. CheckKeys.For<DatabaseConfig>(
             database => database.Check,
             (database, check) => database with { Check = check }

@@ -5,7 +5,7 @@ internal sealed class FlagKind(string word = "") : ValueKind<bool>
 {
     private static readonly BooleanKind s_boolean = new();
 
-    public override string Allowed => word.Length > 0 ? word : "nothing, or 0 or 1";
+    public override string Allowed => word.Length > 0 ? word : "no value, 0 or 1";
 
     public override bool TryParse(string text, out bool value)
     {

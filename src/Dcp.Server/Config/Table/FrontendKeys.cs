@@ -13,80 +13,81 @@ internal static class FrontendKeys
             Bind,
             Kinds.Binds,
             (f, v) => f with { Binds = [.. f.Binds, .. v] },
-            "Where clients connect; may come several times."
+            "Addresses to listen on. May be repeated."
         ),
         Key(
             "balance",
             Kinds.Balance,
             (f, v) => f with { Balance = v },
-            "How a server is chosen for a client (roundrobin)."
+            "Load balancing algorithm. Default: roundrobin."
         ),
         Key(
             "maxconn",
             Kinds.Count,
             (f, v) => f with { MaxConn = v },
-            "The most clients at a time; more wait. 0 is half of what the limit of open files allows."
+            "Maximum concurrent clients; others wait. 0 means half the open file limit."
         ),
         Key(
             "retries",
             new IntegerKind(0, 100),
             (f, v) => f with { Retries = v },
-            "Further attempts to connect if a server cannot be reached (3)."
+            "Retries after a failed connection attempt. Default: 3."
         ),
         Key(
             "timeout_connect",
             Kinds.Seconds,
             (f, v) => f with { ConnectTimeout = v },
-            "Time for connecting to a server (5s); 0 is unlimited."
+            "Timeout for connecting to a server; 0 disables it. Default: 5s."
         ),
         Key(
             "timeout_client",
             Kinds.Seconds,
             (f, v) => f with { ClientTimeout = v },
-            "How long nothing may move on the client's side before both sides are closed; 0 is unlimited."
+            "Inactivity timeout on the client side, which closes both sides; 0 disables it."
         ),
         Key(
             "timeout_server",
             Kinds.Seconds,
             (f, v) => f with { ServerTimeout = v },
-            "The same for the server's side; the shorter one applies."
+            "Inactivity timeout on the server side. The shorter of the two applies."
         ),
         Key(
             "timeout_queue",
             Kinds.Seconds,
             (f, v) => f with { QueueTimeout = v },
-            "How long a client may wait for a server; timeout_connect if not set."
+            "How long a client may wait for a server. Default: timeout_connect."
         ),
         Key(
             "timeout_tunnel",
             Kinds.Seconds,
             (f, v) => f with { TunnelTimeout = v },
-            "In place of both, once client and server are connected."
+            "Overrides timeout_client and timeout_server once both sides are connected."
         ),
         Key(
             "accept_proxy",
             Kinds.Boolean,
             (f, v) => f with { AcceptProxy = v },
-            "Clients must begin with a PROXY header, version 1 or 2."
+            "Requires a PROXY protocol header (v1 or v2) from clients."
         ),
-        Key("tcpka", Kinds.Boolean, (f, v) => f with { TcpKeepAlive = v }, "TCP keep-alive on both sides (on)."),
+        Key("tcpka", Kinds.Boolean, (f, v) => f with { TcpKeepAlive = v },
+            "TCP keepalives on both sides. Default: on."),
         Key(
             "backlog",
             new IntegerKind(1, 65_535),
             (f, v) => f with { Backlog = v },
-            "Connections that wait in the kernel until dcp accepts them (1024)."
+            "Length of the kernel's accept queue. Default: 1024."
         ),
         Key(
             "allbackups",
             Kinds.Boolean,
             (f, v) => f with { AllBackups = v },
-            "Uses all backups when no other server is up, not only the first."
+            "Uses all backup servers, not just the first, when the others are down."
         ),
         Key(
             "log",
             Kinds.Boolean,
             (f, v) => f with { Log = v },
-            "Logs a line for each connection, in the form of HAProxy's tcplog (on)."
+            "Logs each connection in HAProxy's tcplog format. Default: on."
         ),
     ];
 }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Config.Table;
 internal sealed class HostsKind(bool list) : ValueKind<string?>
 {
     public override string Allowed =>
-        $"a name, an address, /directory or @name{(list ? ", or a comma-separated list of them" : "")}";
+        $"a host name, an address, /directory or @name{(list ? ", or a comma-separated list of them" : "")}";
 
     public override bool TryParse(string text, out string? value)
     {

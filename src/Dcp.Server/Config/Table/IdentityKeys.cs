@@ -15,20 +15,20 @@ internal static class IdentityKeys
             "identity_setting",
             Kinds.Text,
             (i, v) => i with { Setting = v },
-            "The setting, such as `app.user`, that tells each transaction its client, for row-level security. Signed. "
-                + "See docs/row-security.md."
+            "Parameter, such as `app.user`, that passes the client's signed identity to each transaction. See "
+                + "docs/row-security.md."
         ),
         Key(
             "identity",
             s_source,
             (i, v) => i with { Source = v },
-            "The name in it: the user that logged in (default), the certificate's name, or the Kerberos principal."
+            "Source of the identity: the login user (default), the certificate name or the Kerberos principal."
         ),
         Key(
             "identity_key_file",
-            new ParsedKind<SigningKey>("a file that dcp can read, with 64 to 128 hexadecimal digits", SigningKey.Read),
+            new ParsedKind<SigningKey>("a readable file containing 64 to 128 hexadecimal digits", SigningKey.Read),
             (i, v) => i with { Key = v },
-            "The key that signs the name."
+            "Key that signs the identity."
         ),
     ];
 

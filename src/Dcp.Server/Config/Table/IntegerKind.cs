@@ -7,7 +7,7 @@ namespace Dcp.Server.Config.Table;
 internal sealed class IntegerKind(int least, int most, string? allowed = null) : ValueKind<int>
 {
     public override string Allowed =>
-        allowed ?? (most == int.MaxValue ? $"a whole number from {least}" : $"{least} to {most}");
+        allowed ?? (most == int.MaxValue ? $"an integer of at least {least}" : $"{least} to {most}");
 
     public override bool TryParse(string text, out int value) =>
         TryParseC(text, out value) && value >= least && value <= most;

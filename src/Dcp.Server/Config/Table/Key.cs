@@ -25,7 +25,7 @@ public abstract class Key<TModel>
     public abstract TModel? Apply(TModel model, string text);
 
     internal string BadValueText(string value) =>
-        $"{Name} = \"{SettingsTable.Shorten(WithoutLogin(value))}\" is not allowed; it takes {Allowed}";
+        $"invalid value \"{SettingsTable.Shorten(WithoutLogin(value))}\" for {Name}; expected {Allowed}";
 
     /// <summary>Removes the login from a web address, which may contain a user and a password.</summary>
     private static string WithoutLogin(string value)

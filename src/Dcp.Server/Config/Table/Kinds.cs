@@ -30,7 +30,7 @@ internal static class Kinds
     );
 
     public static readonly TextKind Text = new("any text");
-    public static readonly TextKind File = new("the name of a file");
+    public static readonly TextKind File = new("a file name");
     public static readonly TextKind Query = new("an SQL query");
     public static readonly ParsedKind<NameList> Names = new("a comma-separated list of names", text => new(text));
     public static readonly ParsedKind<IReadOnlyList<BindAddress>> Binds = new(

@@ -14,33 +14,32 @@ internal static class MetricsKeys
             Endpoint,
             Receiver("/v1/metrics"),
             (m, v) => m with { OtlpEndpoint = v },
-            "A receiver of OTLP over HTTP (protobuf): a collector, or Prometheus' "
-                + "`/api/v1/otlp/v1/metrics`. Without a path, `/v1/metrics` is it."
+            "OTLP/HTTP (protobuf) endpoint for metrics: a collector, or Prometheus's `/api/v1/otlp/v1/metrics`. "
+                + "Default path: `/v1/metrics`."
         ),
         Key(
             TracesEndpoint,
             Receiver("/v1/traces"),
             (m, v) => m with { TracesEndpoint = v },
-            "A receiver of OTLP for statements as spans, which join the traces of their applications. Without a "
-                + "path, `/v1/traces` is it."
+            "OTLP endpoint for statement spans, which join the application's traces. Default path: `/v1/traces`."
         ),
         Key(
             "otlp_traces_share",
             new ShareKind(),
             (m, v) => m with { TracesShare = v },
-            "Share of statements that are sent although no application records their trace (0%)."
+            "Sampling rate for statements that no application traces. Default: 0%."
         ),
         Key(
             "otlp_interval",
             Kinds.Period,
             (m, v) => m with { OtlpInterval = v },
-            "How often metrics are sent (60 s); 100 ms at least. Spans are sent every 5 s, or as often."
+            "Export interval, at least 100ms. Default: 60s. Spans are exported at least every 5s."
         ),
         Key(
             "otlp_timeout",
             Kinds.Period,
             (m, v) => m with { OtlpTimeout = v },
-            "How long the receiver may take for one message (10 s)."
+            "Timeout for one export request. Default: 10s."
         ),
     ];
 
@@ -51,7 +50,7 @@ internal static class MetricsKeys
     /// <param name="path">That path, which depends on what is sent.</param>
     private static ParsedKind<Uri> Receiver(string path) =>
         new(
-            "an address that begins with http:// or https://, with or without a path, without user and password",
+            "an http:// or https:// URL without a user name or password",
             text =>
                 !Uri.TryCreate(text, UriKind.Absolute, out var uri)
                 || uri is not { Scheme: "http" or "https", Host.Length: > 0, UserInfo: "", Fragment: "" }

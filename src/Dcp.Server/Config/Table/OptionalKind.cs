@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Table;
 internal sealed class OptionalKind<T>(ValueKind<T> inner) : ValueKind<T?>
     where T : struct
 {
-    public override string Allowed => $"{inner.Allowed}, or -1 for not set";
+    public override string Allowed => $"{inner.Allowed}, or -1 for the default";
 
     public override bool TryParse(string text, out T? value)
     {

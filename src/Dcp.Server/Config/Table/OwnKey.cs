@@ -10,7 +10,7 @@ internal sealed class OwnKey<TModel>(
 ) : Key<TModel>(setting.EntryName, MeaningOf(setting, database), setting.EntryAlias)
     where TModel : class
 {
-    public override string Allowed => $"{setting.Allowed}, or -1 for not set";
+    public override string Allowed => $"{setting.Allowed}, or -1 for the default";
 
     public override TModel? Apply(TModel model, string text) =>
         setting.Apply(get(model), text) is { } own ? set(model, own) : null;
@@ -19,13 +19,13 @@ internal sealed class OwnKey<TModel>(
     {
         var global =
             SettingsTable.Find(setting.Name) is null ? null
-            : setting.EntryName == setting.Name ? "the setting"
+            : setting.EntryName == setting.Name ? "the global setting"
             : setting.Name;
         if (database is null && global is null)
             return setting.Meaning;
         var others = string.Join(" and ", new[] { database, global }.OfType<string>());
-        var zero = setting.ZeroIsUnset ? "; 0 leaves it to that" : "";
-        var alias = setting.EntryAlias is { } older ? $" (also written {older})" : "";
-        return $"Instead of {others}{zero}{alias}.";
+        var zero = setting.ZeroIsUnset ? "; 0 inherits it" : "";
+        var alias = setting.EntryAlias is { } older ? $" (alias: {older})" : "";
+        return $"Overrides {others}{zero}{alias}.";
     }
 }

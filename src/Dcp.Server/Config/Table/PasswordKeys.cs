@@ -8,27 +8,26 @@ internal static class PasswordKeys
         Key(
             "password_command",
             new ParsedKind<string?>(
-                "a program with its arguments; %h, %p, %d, %u are host, port, database and user, %% is a percent sign",
+                "a command line, in which %h, %p, %d and %u expand to the host, port, database and user, and %% to %",
                 text => CommandWords.Split(text) is null ? null : text
             ),
             (s, v) => s with { Command = v },
-            "A program that prints the password for this entry's server connections, for services whose passwords "
-                + "expire. See docs/expiring-passwords.md."
+            "Command that prints a short-lived password for server connections. See docs/expiring-passwords.md."
         ),
         Key(
             "password_file",
             Kinds.File,
             (s, v) => s with { File = v },
-            "A file with that password, read for each new server connection. `%u` stands for the user."
+            "File from which each new server connection reads its password. `%u` expands to the user."
         ),
         Key(
             "password_lifetime",
             Kinds.Period,
             (s, v) => s with { Lifetime = v },
-            "Time for which a password of password_command is used (10min). The next one is requested after three "
-                + "quarters of it."
+            "How long the output of password_command is used. dcp refreshes it after 75% of this time. Default: 10min."
         ),
-        Key("password_timeout", Kinds.Period, (s, v) => s with { Limit = v }, "Time limit for password_command (10s)."),
+        Key("password_timeout", Kinds.Period, (s, v) => s with { Limit = v },
+            "Timeout for password_command. Default: 10s."),
     ];
 
     private static EntryKey<DatabaseConfig, T> Key<T>(

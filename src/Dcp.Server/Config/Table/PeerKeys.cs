@@ -11,14 +11,14 @@ internal static class PeerKeys
             "host",
             new HostsKind(list: false),
             (p, v) => p with { Host = v ?? "" },
-            "Name or address of the peer, or `/directory` or `@name` of its socket; must be set."
+            "Host or Unix socket of the peer. Required."
         ),
-        Key("port", Kinds.Port, (p, v) => p with { Port = v }, "Its port (6432)."),
+        Key("port", Kinds.Port, (p, v) => p with { Port = v }, "Port of the peer. Default: 6432."),
         Key(
             "pool_size",
             new OptionalKind<int>(Kinds.Count),
             (p, v) => p with { PoolSize = v },
-            "The most cancel requests to it at a time; default_pool_size if not set."
+            "Maximum concurrent cancel requests to the peer. Default: default_pool_size."
         ),
     ];
 }

@@ -20,54 +20,53 @@ internal static class ReadsKeys
             "reads",
             s_mode,
             (r, v) => r with { Mode = v, IsSwitchedOff = v == ReadsMode.Off },
-            "Sends reads to standbys and everything else to the primary: "
-                + "`declared` takes transactions and sessions that are declared read-only, `statement` also single "
-                + "statements that only read (off). See docs/read-write-splitting.md."
+            "Sends reads to standbys. `declared` routes transactions and sessions declared read-only; `statement` also "
+                + "routes single read-only statements. Default: off. See docs/read-write-splitting.md."
         ),
         Key(
             "reads_consistency",
             s_consistency,
             (r, v) => r with { Consistency = v },
-            "`strong`: a read sees every commit that was confirmed before it arrived. `session`: it sees those of its "
-                + "own connection, and may miss others for `max_lag` (strong)."
+            "With `strong` (default), a read sees every commit acknowledged before it arrived. With `session`, it sees "
+                + "its own connection's commits, but may miss others for up to `max_lag`."
         ),
         Key(
             "reads_wait",
             Kinds.CheckTime,
             (r, v) => r with { Wait = v },
-            "Time for which a read waits for a standby to catch up, before it runs on the primary (20ms)."
+            "How long a read waits for a standby to catch up before using the primary. Default: 20ms."
         ),
         Key(
             "reads_on_primary",
             new OptionalKind<int>(Kinds.Count),
             (r, v) => r with { OnPrimary = v },
-            "Servers of a pool that may serve reads on the primary while no standby can be used; half of the pool if "
-                + "not set, and none with 0. Further reads wait."
+            "Maximum connections per pool that serve reads on the primary while no standby is usable; 0 allows none. "
+                + "Other reads wait. Default: half the pool."
         ),
         Key(
             "read_functions",
             Kinds.Names,
             (r, v) => r with { ReadFunctions = v },
-            "Functions that may run on a standby although they are declared volatile, for `reads=statement`."
+            "Volatile functions that may run on a standby with `reads=statement`."
         ),
         Key(
             "write_functions",
             Kinds.Names,
             (r, v) => r with { WriteFunctions = v },
-            "Functions that must run on the primary although they are not declared volatile, for `reads=statement`."
+            "Non-volatile functions that must run on the primary with `reads=statement`."
         ),
         Key(
             "max_lag",
             new OptionalKind<TimeSpan>(Kinds.CheckTime),
             (r, v) => r with { MaxLag = v },
-            "A standby whose lag is higher or unknown gets no clients (1s with `reads`, otherwise not limited). "
-                + "dcp logs in as check_user, or user, to ask the hosts; a bare number is in milliseconds."
+            "Standbys with higher or unknown replication lag get no clients. dcp polls the hosts as check_user or "
+                + "user. Default: 1s with `reads`, otherwise unlimited."
         ),
         Key(
             "lag_inter",
             Kinds.CheckTime,
             (r, v) => r with { LagInter = v },
-            "Interval at which dcp polls the WAL position of each host (100ms)."
+            "Interval for polling each host's WAL position. Default: 100ms."
         ),
     ];
 

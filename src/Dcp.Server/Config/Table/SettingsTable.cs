@@ -48,7 +48,7 @@ public static class SettingsTable
         if (Find(name) is not { } setting)
             return new(SettingOutcome.Unknown, settings, UnknownText(name));
         if (!setting.Changeable)
-            return new(SettingOutcome.NeedsRestart, settings, $"{setting.Name} cannot be changed while running");
+            return new(SettingOutcome.NeedsRestart, settings, $"{setting.Name} cannot be changed without a restart");
         if (setting.Apply(settings, value) is not { } changed)
             return new(SettingOutcome.BadValue, settings, setting.BadValueText(value));
         return setting.Same(settings, changed)
@@ -83,7 +83,7 @@ public static class SettingsTable
         {
             if (setting.Default is { } text)
                 settings = setting.Apply(settings, text)
-                    ?? throw new InvalidOperationException($"{setting.Name} has a wrong default");
+                    ?? throw new InvalidOperationException($"{setting.Name} has an invalid default");
         }
         return settings;
     }

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config.Table;
 /// <summary>A size in bytes, or with the unit kB, MB or GB (powers of 1024). Printed in bytes.</summary>
 internal sealed class SizeKind(int least) : ValueKind<int>
 {
-    public override string Allowed => $"bytes from {least} to {int.MaxValue}, or a number with kB, MB or GB";
+    public override string Allowed => $"{least} to {int.MaxValue} bytes, or a number with kB, MB or GB";
 
     public override bool TryParse(string text, out int value)
     {

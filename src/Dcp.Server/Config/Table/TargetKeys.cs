@@ -13,50 +13,50 @@ internal static class TargetKeys
             "weight",
             new IntegerKind(0, TargetEntry.MostWeight),
             (t, v) => t with { Weight = v },
-            "Its share, compared with the others' (1); 0 gets no new connections."
+            "Relative share of connections; 0 gets no new ones. Default: 1."
         ),
-        Key("backup", new FlagKind(), (t, v) => t with { Backup = v }, "Used only when no other is up."),
+        Key("backup", new FlagKind(), (t, v) => t with { Backup = v }, "Used only when all other servers are down."),
         Key(
             "maxconn",
             Kinds.Count,
             (t, v) => t with { MaxConn = v },
-            "The most connections at a time; more wait. 0 is unlimited."
+            "Maximum concurrent connections; others wait. 0 means unlimited."
         ),
         Key(
             "slowstart",
             Kinds.Seconds,
             (t, v) => t with { SlowStart = v },
-            "Time in which a server that came back gets its full share."
+            "Time for a recovered server to ramp up to its full share."
         ),
         Key(
             "on_marked_down",
             new FlagKind("shutdown-sessions"),
             (t, v) => t with { CutsWhenDown = v },
-            "Closes the connections of a server that is found down."
+            "Closes the server's connections when it is marked down."
         ),
         Key(
             "send_proxy",
             new FlagKind(),
             (t, v) => t with { SendProxy = v ? ProxyProtocol.V1 : ProxyProtocol.None },
-            "Begins each connection with a PROXY header of version 1."
+            "Sends a PROXY protocol v1 header."
         ),
         Key(
             "send_proxy_v2",
             new FlagKind(),
             (t, v) => t with { SendProxy = v ? ProxyProtocol.V2 : ProxyProtocol.None },
-            "Begins each connection with a PROXY header of version 2."
+            "Sends a PROXY protocol v2 header."
         ),
         Key(
             "check_send_proxy",
             new FlagKind(),
             (t, v) => t with { CheckSendsProxy = v },
-            "Checks send a PROXY header even to a port of their own; version 1 unless `send_proxy_v2` is set."
+            "Sends a PROXY header with health checks, even on a separate port. Uses v1 unless `send_proxy_v2` is set."
         ),
         Key(
             "disabled",
             new FlagKind(),
             (t, v) => t with { Disabled = v },
-            "Out of service until the console says `ready`."
+            "Out of service until set to `ready` in the console."
         ),
         .. CheckKeys.For<TargetEntry>(target => target.Check, (target, check) => target with { Check = check }),
     ];

@@ -9,7 +9,7 @@ internal static class UserKeys
         where setting.IsPerUser
         select new OwnKey<UserConfig>(
             setting,
-            setting.IsPerDatabase ? "the database's" : null,
+            setting.IsPerDatabase ? "the database entry" : null,
             user => user.Own,
             (user, own) => user with { Own = own }
         ),

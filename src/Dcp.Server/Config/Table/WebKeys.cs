@@ -13,32 +13,32 @@ internal static class WebKeys
             Listen,
             Kinds.Binds,
             (w, v) => w with { Listen = v },
-            "Where the page is; must be set. An address that is not of the loopback needs users and TLS."
+            "Addresses to listen on. Required. Non-loopback addresses need users and TLS."
         ),
         Key(
             "tls_cert_file",
             Kinds.File,
             (w, v) => w with { TlsCertFile = v ?? "" },
-            "Certificate of the page (PEM), followed by the intermediate ones."
+            "Certificate (PEM), followed by any intermediate certificates."
         ),
         Key(
             "tls_key_file",
             Kinds.File,
             (w, v) => w with { TlsKeyFile = v ?? "" },
-            "Its key, if it is not in the same file."
+            "Private key, if not in tls_cert_file."
         ),
         Key(
             "insecure",
             new ParsedKind<NameList>($"a comma-separated list of {WebConfig.NoAuth}, {WebConfig.NoTls}", ReadInsecure),
             (w, v) => w with { Insecure = v },
-            "Allows other addresses than the loopback without TLS (`no-tls`, if something else encrypts) "
-                + "or without users (`no-auth`)."
+            "Allows non-loopback addresses without TLS (`no-tls`, for use behind other encryption) or without users "
+                + "(`no-auth`)."
         ),
         Key(
             "max_connections",
             new IntegerKind(1, 10_000),
             (w, v) => w with { MaxConnections = v },
-            "The most connections to the page (200)."
+            "Maximum HTTP connections. Default: 200."
         ),
     ];
 
