@@ -138,7 +138,7 @@ public static class ConfigLoader
 
         if (reader.Entries.Count == 0 && added?.All.Any() != true && !problems.HasErrors)
         {
-            problems.Error(draft.WholeFile, "there is no setting in this file: it needs [databases] and [pgbouncer]");
+            problems.Error(draft.WholeFile, "the file contains no settings; add [databases] and [pgbouncer] sections");
             return (null, problems.ToList(reader.Files));
         }
 

@@ -60,19 +60,19 @@ public sealed class AutoSizeTests
     [Theory]
     [InlineData(
         "pool_size=auto pool_mode=session",
-        "error: database \"a\": pool_size = auto needs pool_mode = transaction or statement: in session pooling a server is not free before its client leaves, and no size makes it so"
+        "error: database \"a\": pool_size = auto requires pool_mode = transaction or statement: in session pooling, each client holds a server connection until it disconnects"
     )]
     [InlineData(
         "pool_size=auto auto_pool_size_min=9 auto_pool_size_max=8",
-        "error: database \"a\": auto_pool_size_min (9) is above auto_pool_size_max (8)"
+        "error: database \"a\": auto_pool_size_min (9) exceeds auto_pool_size_max (8)"
     )]
     [InlineData(
         "pool_size=auto min_pool_size=200",
-        "warning: database \"a\": min_pool_size (200) is above auto_pool_size_max (100), which holds"
+        "warning: database \"a\": min_pool_size (200) exceeds auto_pool_size_max (100), which takes precedence"
     )]
     [InlineData(
         "pool_size=auto max_db_connections=30",
-        "warning: database \"a\": auto_pool_size_max (100) is above max_db_connections (30), which holds, and which the steering does not know"
+        "warning: database \"a\": auto_pool_size_max (100) exceeds max_db_connections (30), which still applies but is ignored by automatic sizing"
     )]
     [InlineData(
         "pool_size=auto reserve_pool_size=3",
@@ -80,7 +80,7 @@ public sealed class AutoSizeTests
     )]
     [InlineData(
         "pool_size=automatic",
-        "error: \"a\": pool_size = \"automatic\" is not allowed; it takes auto, or a whole number from 0, or -1 for not set"
+        "error: \"a\": invalid value \"automatic\" for pool_size; expected auto or an integer of at least 0, or -1 for the default"
     )]
     public void Settings_that_contradict_an_automatic_size_are_reported(string entry, string expected) =>
         Assert.Contains(

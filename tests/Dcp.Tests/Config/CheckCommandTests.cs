@@ -28,8 +28,9 @@ public sealed class CheckCommandTests
 
         Assert.Equal((0, $"{path}: 0 errors, 1 warning\n"), (code, output));
         Assert.Equal(
-            $"{path}:7: warning: sbuf_loopcnt is accepted but has no effect in this version: buffers have a fixed size and messages of any length are streamed\n"
-                + $"{path}:8: note: resolv_conf is accepted but has no effect in this version: names are looked up by the system\n",
+            $"{path}:7: warning: sbuf_loopcnt is accepted but has no effect: buffers have a fixed size, and longer "
+                + $"messages are streamed\n{path}:8: note: resolv_conf is accepted but has no effect: dcp uses the "
+                + "system resolver\n",
             error
         );
     }
@@ -108,8 +109,8 @@ public sealed class CheckCommandTests
         var (code, output, error) = Run(path);
 
         Assert.Equal((1, $"{path}: 3 errors, 0 warnings\n"), (code, output));
-        Assert.Contains($"{users}:2: error: user \"b\" has no secret", error, StringComparison.Ordinal);
-        Assert.Contains($"{path}:8: error: unix_socket_dir: there is no directory", error, StringComparison.Ordinal);
+        Assert.Contains($"{users}:2: error: user \"b\" has no password", error, StringComparison.Ordinal);
+        Assert.Contains($"{path}:8: error: unix_socket_dir: directory /nonexistent does not exist", error, StringComparison.Ordinal);
         Assert.Contains($"{path}:9: error: cannot listen on 192.0.2.77:6432", error, StringComparison.Ordinal);
     }
 
@@ -141,7 +142,7 @@ public sealed class CheckCommandTests
         );
         var problem = Assert.Single(root.GetProperty("problems").EnumerateArray());
         Assert.Equal(
-            ("error", path, 6, "\"x\": host has no value; leave it out instead"),
+            ("error", path, 6, "\"x\": host has no value; omit the key instead"),
             (
                 problem.GetProperty("severity").GetString(),
                 problem.GetProperty("file").GetString(),

@@ -8,50 +8,50 @@ public sealed class ChecksTests
     [Theory]
     [InlineData(
         "unix_socket_dir =",
-        "t.ini: error: nothing to listen on: set listen_addr (* is every address) or unix_socket_dir, or write a [frontend NAME]"
+        "t.ini: error: nothing to listen on: set listen_addr (* for all addresses) or unix_socket_dir, or add a [frontend NAME] section"
     )]
     [InlineData(
         "listen_addr = *, not/a/host",
-        "t.ini:3: error: listen_addr: \"not/a/host\" is neither an address nor a host name nor *"
+        "t.ini:3: error: listen_addr: \"not/a/host\" is not an IP address, a host name or *"
     )]
     [InlineData(
         "unix_socket_dir = /nonexistent",
-        "t.ini:3: warning: unix_socket_dir: there is no directory /nonexistent"
+        "t.ini:3: warning: unix_socket_dir: directory /nonexistent does not exist"
     )]
-    [InlineData("logfile = /nonexistent/dcp.log", "t.ini:3: warning: logfile: there is no directory /nonexistent")]
+    [InlineData("logfile = /nonexistent/dcp.log", "t.ini:3: warning: logfile: directory /nonexistent does not exist")]
     [InlineData(
         "krb_server_keyfile = /nonexistent",
         "t.ini:3: warning: krb_server_keyfile /nonexistent: No such file or directory"
     )]
-    [InlineData("pidfile = /nonexistent/dcp.pid", "t.ini:3: warning: pidfile: there is no directory /nonexistent")]
+    [InlineData("pidfile = /nonexistent/dcp.pid", "t.ini:3: warning: pidfile: directory /nonexistent does not exist")]
     [InlineData(
         "syslog_facility = mail",
-        "t.ini:3: warning: syslog_facility = \"mail\" is not known, and daemon is used; it takes auth, authpriv, daemon, user, local0, local1, local2, local3, local4, local5, local6, local7"
+        "t.ini:3: warning: unknown syslog_facility \"mail\", using daemon; expected one of auth, authpriv, daemon, user, local0, local1, local2, local3, local4, local5, local6, local7"
     )]
     [InlineData(
         "auth_dbname = nowhere",
-        "t.ini:3: warning: auth_dbname: [databases] has no entry \"nowhere\", and none for *: auth_query cannot be run there"
+        "t.ini:3: warning: auth_dbname: [databases] has no entry for \"nowhere\" or *, so auth_query cannot run"
     )]
     [InlineData("max_client_conn = 0", "t.ini:3: warning: no client can connect: max_client_conn is 0")]
     [InlineData(
         "min_pool_size = 30",
-        "t.ini:3: warning: min_pool_size (30) is above default_pool_size (20), which holds"
+        "t.ini:3: warning: min_pool_size (30) exceeds default_pool_size (20), which takes precedence"
     )]
     [InlineData(
         "max_db_connections = 10",
-        "t.ini: warning: default_pool_size (20) is above max_db_connections (10), which holds"
+        "t.ini: warning: default_pool_size (20) exceeds max_db_connections (10), which takes precedence"
     )]
     [InlineData(
         "max_user_connections = 10",
-        "t.ini: warning: default_pool_size (20) is above max_user_connections (10), which holds"
+        "t.ini: warning: default_pool_size (20) exceeds max_user_connections (10), which takes precedence"
     )]
     [InlineData(
         "reserve_pool_size = 1\nreserve_pool_timeout = 0",
-        "t.ini:4: warning: the reserve is never used: reserve_pool_timeout is 0"
+        "t.ini:4: warning: the reserve pool is never used: reserve_pool_timeout is 0"
     )]
     [InlineData(
         "reserve_pool_size = 1\nquery_wait_timeout = 5",
-        "t.ini: warning: the reserve is never used: query_wait_timeout ends the wait before reserve_pool_timeout"
+        "t.ini: warning: the reserve pool is never used: query_wait_timeout expires before reserve_pool_timeout"
     )]
     [InlineData(
         "client_tls_sslmode = verify-full",
@@ -67,15 +67,15 @@ public sealed class ChecksTests
     )]
     [InlineData(
         "server_tls_cert_file = /tmp/%u.crt\nserver_tls_key_file = /tmp/all.key",
-        "t.ini:3: error: server_tls_cert_file has %u and server_tls_key_file does not: each user needs both, or all share both"
+        "t.ini:3: error: server_tls_cert_file contains %u but server_tls_key_file does not: use it in both or neither"
     )]
     [InlineData(
         "server_tls_cert_file = /tmp/all.crt\nserver_tls_key_file = /tmp/%u.key",
-        "t.ini:4: error: server_tls_key_file has %u and server_tls_cert_file does not: each user needs both, or all share both"
+        "t.ini:4: error: server_tls_key_file contains %u but server_tls_cert_file does not: use it in both or neither"
     )]
     [InlineData(
         "server_tls_cert_file = /nonexistent/%u.crt",
-        "t.ini:3: error: TLS setup failed: server_tls_cert_file: there is no directory /nonexistent"
+        "t.ini:3: error: TLS setup failed: server_tls_cert_file: directory /nonexistent does not exist"
     )]
     [InlineData(
         "server_tls_cert_file = /tmp/none.%u.crt",
@@ -83,18 +83,18 @@ public sealed class ChecksTests
     )]
     [InlineData(
         "server_tls_cert_file = /tmp/%u.crt\nauth_user = a/b",
-        "t.ini:4: warning: user \"a/b\" cannot have a server_tls_cert_file: its name cannot be part of a file's name; allowed are letters of ASCII, digits, _, - and ., of which the first may not be - or ., 63 at most"
+        "t.ini:4: warning: user \"a/b\" cannot have a server_tls_cert_file: a user name in a file name may contain up to 63 ASCII letters, digits, _, - and ., with no leading - or ."
     )]
     [InlineData("auth_file = /nonexistent", "t.ini:3: warning: auth_file /nonexistent: no such file")]
     [InlineData("auth_type = trust\nauth_file = /none", "t.ini:4: warning: auth_file /none: no such file")]
     [InlineData("auth_file = /", "t.ini:3: warning: auth_file /: is a directory, not a file")]
     [InlineData(
         "sbuf_loopcnt = 9",
-        "t.ini:3: warning: sbuf_loopcnt is accepted but has no effect in this version: buffers have a fixed size and messages of any length are streamed"
+        "t.ini:3: warning: sbuf_loopcnt is accepted but has no effect: buffers have a fixed size, and longer messages are streamed"
     )]
     [InlineData(
         "sbuf_loopcnt = 5",
-        "t.ini:3: note: sbuf_loopcnt is accepted but has no effect in this version: buffers have a fixed size and messages of any length are streamed"
+        "t.ini:3: note: sbuf_loopcnt is accepted but has no effect: buffers have a fixed size, and longer messages are streamed"
     )]
     public void Settings_that_do_not_go_together_are_reported(string settings, string expected) =>
         Assert.Contains(
@@ -103,37 +103,37 @@ public sealed class ChecksTests
         );
 
     [Theory]
-    [InlineData("a = host=x", "t.ini:4: warning: database \"a\" can never be used: auth_type = any needs user= in it")]
+    [InlineData("a = host=x", "t.ini:4: warning: database \"a\" cannot be used: auth_type = any requires user= in the entry")]
     [InlineData(
         "a = host=x user=u auth_dbname=pgbouncer",
-        "t.ini:4: warning: database \"a\": auth_dbname names the console, where no user can be looked up"
+        "t.ini:4: warning: database \"a\": auth_dbname refers to the admin console, which cannot look up users"
     )]
     [InlineData(
         "a = host=x user=u auth_dbname=nowhere",
-        "t.ini:4: warning: database \"a\": auth_dbname: [databases] has no entry \"nowhere\", and none for *: auth_query cannot be run there"
+        "t.ini:4: warning: database \"a\": auth_dbname: [databases] has no entry for \"nowhere\" or *, so auth_query cannot run"
     )]
     [InlineData(
         "a = host=x user=u pool_size=3 min_pool_size=4",
-        "t.ini:4: warning: database \"a\": min_pool_size (4) is above the pool size (3), which holds"
+        "t.ini:4: warning: database \"a\": min_pool_size (4) exceeds the pool size (3), which takes precedence"
     )]
     [InlineData(
         "a = host=x user=u pool_size=9 max_db_connections=4",
-        "t.ini:4: warning: database \"a\": pool_size (9) is above max_db_connections (4), which holds"
+        "t.ini:4: warning: database \"a\": pool_size (9) exceeds max_db_connections (4), which takes precedence"
     )]
     [InlineData("a = host=x password=p", "t.ini:4: warning: database \"a\": password has no effect without user")]
     [InlineData(
         "a = host=x user=u\n[users]\nb = pool_size=5 max_user_connections=4",
-        "t.ini:6: warning: user \"b\": pool_size (5) is above max_user_connections (4), which holds"
+        "t.ini:6: warning: user \"b\": pool_size (5) exceeds max_user_connections (4), which takes precedence"
     )]
     public void Entries_that_do_not_go_together_are_reported(string entries, string expected) =>
         Assert.Contains(expected, ConfigText.Load($"[pgbouncer]\nauth_type = any\n[databases]\n{entries}\n").Problems);
 
     [Theory]
-    [InlineData("hba", "t.ini:2: warning: auth_type = hba needs auth_hba_file")]
-    [InlineData("ldap", "t.ini:2: error: auth_type = ldap needs auth_ldap_options")]
+    [InlineData("hba", "t.ini:2: warning: auth_type = hba requires auth_hba_file")]
+    [InlineData("ldap", "t.ini:2: error: auth_type = ldap requires auth_ldap_options")]
     [InlineData(
         "cert",
-        "t.ini:2: warning: no client can log in: auth_type = cert needs client_tls_sslmode, and client_tls_ca_file to check certificates by"
+        "t.ini:2: warning: no client can log in: auth_type = cert requires client_tls_sslmode and client_tls_ca_file"
     )]
     public void An_auth_type_without_what_it_needs_is_reported(string type, string expected) =>
         Assert.Contains(expected, ConfigText.Load($"[pgbouncer]\nauth_type = {type}\n").Problems);
@@ -146,8 +146,8 @@ public sealed class ChecksTests
         Assert.NotNull(config);
         Assert.Equal(
             [
-                "t.ini: warning: no user can log in: auth_type = md5 needs users, and auth_file is not set",
-                "t.ini: warning: [databases] has no entry: clients can reach the console only",
+                "t.ini: warning: no user can log in: auth_type = md5 requires a user list, but auth_file is not set",
+                "t.ini: warning: [databases] is empty, so clients can reach only the admin console",
             ],
             problems
         );
@@ -161,7 +161,7 @@ public sealed class ChecksTests
 
         Assert.Empty(Problems(fits));
         Assert.Equal(
-            "t.ini:3: error: unix_socket_dir is too long: with /.s.PGSQL.6432 it may have 107 bytes",
+            "t.ini:3: error: unix_socket_dir is too long: the path including /.s.PGSQL.6432 must not exceed 107 bytes",
             Assert.Single(Problems(fits + "x"))
         );
         Assert.Single(Problems(fits[..^1] + "é"));
@@ -223,7 +223,7 @@ public sealed class ChecksTests
         var users = folder.Write("users.txt", $"\"u\" \"{SecretTests.Scram}\"\n");
 
         Assert.Equal(
-            "t.ini:4: warning: database \"a\": a SCRAM secret cannot log user \"u\" in at the server; give the plain password",
+            "t.ini:4: warning: database \"a\": dcp cannot log in as user \"u\" with a SCRAM secret; use the plain-text password",
             ConfigText.OnlyProblem($"[pgbouncer]\nauth_file={users}\n[databases]\na = host=x user=u\n")
         );
     }
@@ -278,19 +278,19 @@ public sealed class ChecksTests
             Problem(key, key, "")
         );
         Assert.Equal(
-            "t.ini:6: error: TLS setup failed: failed to set ciphers: \"nonsense\" stands for no suite of the system's OpenSSL",
+            "t.ini:6: error: TLS setup failed: failed to set ciphers: \"nonsense\" matches no cipher suite in the system's OpenSSL",
             Problem(certificate, key, "client_tls_ciphers = nonsense")
         );
         Assert.Equal(
-            "t.ini:6: error: TLS setup failed: \"nonsense\" names no curve that the system's OpenSSL has",
+            "t.ini:6: error: TLS setup failed: the system's OpenSSL does not support the curves \"nonsense\"",
             Problem(certificate, key, "client_tls_ecdhcurve = nonsense")
         );
         Assert.Equal(
-            "t.ini:6: error: TLS setup failed: client_tls_dheparams is none, auto or legacy, not \"nonsense\"",
+            "t.ini:6: error: TLS setup failed: client_tls_dheparams must be none, auto or legacy, not \"nonsense\"",
             Problem(certificate, key, "client_tls_dheparams = nonsense")
         );
         Assert.Equal(
-            "t.ini:6: error: TLS setup failed: failed to set the TLSv1.3 cipher suites: \"nonsense\" names no suite",
+            "t.ini:6: error: TLS setup failed: failed to set the TLSv1.3 cipher suites: \"nonsense\" is not a known cipher suite",
             Problem(certificate, key, "server_tls13_ciphers = nonsense")
         );
 

@@ -11,11 +11,11 @@ public sealed class ClusterScopeTests
     [InlineData(
         "scope=cluster max_db_connections=2",
         Cluster,
-        "max_db_connections (2) is below the number of nodes (3)"
+        "max_db_connections (2) is less than the number of nodes (3)"
     )]
-    [InlineData("scope=cluster pool_size=1", Cluster, "the pool size (1) is below the number of nodes (3)")]
-    [InlineData("scope=cluster", "", "needs a section [cluster]")]
-    [InlineData("scope=host", Cluster, "it takes node, cluster")]
+    [InlineData("scope=cluster pool_size=1", Cluster, "the pool size (1) is less than the number of nodes (3)")]
+    [InlineData("scope=cluster", "", "requires a [cluster] section")]
+    [InlineData("scope=host", Cluster, "expected node, cluster")]
     public void Limits_that_cannot_be_shared_are_refused(string entry, string cluster, string message)
     {
         var (config, problems) = ConfigLoader.LoadText(

@@ -52,10 +52,10 @@ public sealed class ConfigFileTests
         File.WriteAllText(folder["utf16"], "[pgbouncer]\n", System.Text.Encoding.Unicode);
         File.WriteAllBytes(folder["latin1"], [.. "[pgbouncer]\n\nx = "u8, 0xE9, (byte)'\n']);
 
-        Assert.Equal($"{folder["zero"]}:2: error: not a text file: it contains a zero byte", Only(folder["zero"]));
-        Assert.Equal($"{folder["utf16"]}: error: this is UTF-16; save it as UTF-8", Only(folder["utf16"]));
+        Assert.Equal($"{folder["zero"]}:2: error: not a text file: it contains a NUL byte", Only(folder["zero"]));
+        Assert.Equal($"{folder["utf16"]}: error: the file is UTF-16; save it as UTF-8", Only(folder["utf16"]));
         Assert.Contains(
-            $"{folder["latin1"]}:3: error: not a text file: bytes that are not UTF-8",
+            $"{folder["latin1"]}:3: error: not a text file: invalid UTF-8",
             ConfigLoader.Load(folder["latin1"]).Problems.Select(problem => problem.ToString())
         );
     }

@@ -116,8 +116,8 @@ public sealed class ConfigLoaderTests
         Assert.Equal(("y", 2), (config!.Databases["a"].Host, config.Pooler.ListenPort));
         Assert.Equal(
             [
-                "t.ini:3: note: database \"a\" was defined before at t.ini:2; this later entry wins",
-                "t.ini:7: note: listen_port was set before at t.ini:6; this later value wins",
+                "t.ini:3: note: database \"a\" is already defined at t.ini:2; the last entry applies",
+                "t.ini:7: note: listen_port is already set at t.ini:6; the last value applies",
             ],
             problems
         );
@@ -153,26 +153,26 @@ public sealed class ConfigLoaderTests
         Assert.Null(config);
         Assert.Equal(
             [
-                "t.ini:2: error: the database name \"pgbouncer\" is reserved for the console",
+                "t.ini:2: error: the database name \"pgbouncer\" is reserved for the admin console",
                 "t.ini:3: error: \"a\": the value of user has no closing single quote",
                 "t.ini:3: error: \"a\": unknown key \"hots\"; did you mean \"host\"?",
-                "t.ini:3: error: \"a\": pool_size = \"many\" is not allowed; it takes auto, or a whole number from 0, or -1 for not set",
-                "t.ini:4: error: \"b\": host = \"a,,b\" is not allowed; it takes a name, an address, /directory or @name, or a comma-separated list of them",
+                "t.ini:3: error: \"a\": invalid value \"many\" for pool_size; expected auto or an integer of at least 0, or -1 for the default",
+                "t.ini:4: error: \"b\": invalid value \"a,,b\" for host; expected a host name, an address, /directory or @name, or a comma-separated list of them",
                 "t.ini:6: error: unknown setting \"pool_mod\"; did you mean \"pool_mode\"?",
-                "t.ini:7: error: listen_port = \"none\" is not allowed; it takes 1 to 65535",
+                "t.ini:7: error: invalid value \"none\" for listen_port; expected 1 to 65535",
                 "t.ini:9: error: \"u\": unknown key \"server_lifetime\"",
-                "t.ini:11: error: a peer is named by its id, 1 to 16383",
-                "t.ini:12: error: a peer is named by its id, 1 to 16383",
+                "t.ini:11: error: a peer's name must be its ID, from 1 to 16383",
+                "t.ini:12: error: a peer's name must be its ID, from 1 to 16383",
                 "t.ini:13: error: peer 3 has no host",
-                "t.ini:14: error: \"4\": host = \"a,b\" is not allowed; it takes a name, an address, /directory or @name",
-                "t.ini:16: error: [web]: listen = \"nowhere\" is not allowed; it takes a comma-separated list of *:port, address:port, [IPv6]:port, name:port, /path or @name",
-                "t.ini:17: error: frontend \"in\" has no bind: it says where clients connect, as in bind = *:5433",
-                "t.ini:18: error: frontend \"in\": server \"a\" begins with where it is: host:port, [IPv6]:port or /path of a Unix socket",
-                "t.ini:19: error: unknown section [databse]; did you mean \"databases\"?; allowed are [pgbouncer], [databases], [users], [peers], [cluster], [web], [metrics] and [frontend NAME]",
+                "t.ini:14: error: \"4\": invalid value \"a,b\" for host; expected a host name, an address, /directory or @name",
+                "t.ini:16: error: [web]: invalid value \"nowhere\" for listen; expected a comma-separated list of *:port, address:port, [IPv6]:port, name:port, /path or @name",
+                "t.ini:17: error: frontend \"in\" has no bind address; add one, such as bind = *:5433",
+                "t.ini:18: error: frontend \"in\": server \"a\" must start with an address: host:port, [IPv6]:port or a Unix socket path",
+                "t.ini:19: error: unknown section [databse]; did you mean \"databases\"?; valid sections are [pgbouncer], [databases], [users], [peers], [cluster], [web], [metrics] and [frontend NAME]",
             ],
             problems
                 .Where(p => p.Contains(": error:", StringComparison.Ordinal))
-                .Select(p => p.Split("; allowed are dbname")[0].Split("; allowed are pool_mode")[0])
+                .Select(p => p.Split("; expected one of dbname")[0].Split("; expected one of pool_mode")[0])
         );
     }
 

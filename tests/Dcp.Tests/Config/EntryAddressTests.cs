@@ -33,39 +33,39 @@ public sealed class EntryAddressTests
     [Theory]
     [InlineData(
         "a_ro = host=x user=u dbname=a listen=:5001\nb_ro = host=x user=u dbname=a listen=*:5001",
-        "t.ini:6: warning: database \"b_ro\": clients that ask for \"a\" at *:5001 get \"a_ro\", which comes first"
+        "t.ini:6: warning: database \"b_ro\": clients that request \"a\" on *:5001 are routed to \"a_ro\", which is listed first"
     )]
     [InlineData(
         "a = host=x user=u listen=*:6432",
-        "t.ini:5: error: database \"a\": *:6432 is taken by listen_addr and listen_port"
+        "t.ini:5: error: database \"a\": *:6432 is already used by listen_addr and listen_port"
     )]
     [InlineData(
         "a = host=x user=u listen=10.0.0.5:6432",
-        "t.ini:5: warning: database \"a\": 10.0.0.5:6432 is taken by listen_addr and listen_port"
+        "t.ini:5: warning: database \"a\": 10.0.0.5:6432 is already used by listen_addr and listen_port"
     )]
     [InlineData(
         "a = host=x user=u listen=*:5001\nb = host=x user=u listen=127.0.0.1:5001",
-        "t.ini:6: warning: database \"b\": 127.0.0.1:5001 is taken by database \"a\""
+        "t.ini:6: warning: database \"b\": 127.0.0.1:5001 is already used by database \"a\""
     )]
     [InlineData(
         "a = host=x user=u listen=127.0.0.1:5001\nb = host=x user=u listen=*:5001",
-        "t.ini:6: warning: database \"b\": *:5001 is taken by database \"a\""
+        "t.ini:6: warning: database \"b\": *:5001 is already used by database \"a\""
     )]
     [InlineData(
         "a = host=x user=u listen=*:5001\n[frontend in]\nbind = *:5001\nserver s = h:1\ntimeout_client = 1h",
-        "t.ini:5: error: database \"a\": *:5001 is taken by frontend \"in\""
+        "t.ini:5: error: database \"a\": *:5001 is already used by frontend \"in\""
     )]
     [InlineData(
         "a = host=x user=u listen=/run/a\n[frontend in]\nbind = /run/a\nserver s = h:1\ntimeout_client = 1h",
-        "t.ini:5: error: database \"a\": /run/a is taken by frontend \"in\""
+        "t.ini:5: error: database \"a\": /run/a is already used by frontend \"in\""
     )]
     [InlineData(
         "a = host=x user=u listen=*:5001\n[web]\nlisten = 127.0.0.1:5001",
-        "t.ini:6: warning: [web]: 127.0.0.1:5001 is taken by database \"a\""
+        "t.ini:6: warning: [web]: 127.0.0.1:5001 is already used by database \"a\""
     )]
     [InlineData(
         "a = host=x user=u listen=5001",
-        "t.ini:5: error: \"a\": listen = \"5001\" is not allowed; it takes a comma-separated list of *:port, "
+        "t.ini:5: error: \"a\": invalid value \"5001\" for listen; expected a comma-separated list of *:port, "
             + "address:port, [IPv6]:port, name:port, /path or @name"
     )]
     public void Addresses_and_names_that_collide_are_reported(string entries, string problem) =>

@@ -37,18 +37,18 @@ public sealed class FlavorTests
         Assert.Equal(check, Load("flavor=cockroachdb", $"server_tls_sslmode = {mode}\n").Check.Method.ToString());
 
     [Theory]
-    [InlineData("flavor=oracle", "flavor = \"oracle\" is not allowed; it takes auto, postgresql, cockroachdb")]
-    [InlineData("retry_drained=1", "retry_drained needs flavor=cockroachdb")]
-    [InlineData("move_sessions=1", "move_sessions needs flavor=cockroachdb")]
-    [InlineData("follower_reads=1", "follower_reads needs flavor=cockroachdb")]
-    [InlineData("quality_of_service=critical", "quality_of_service=critical needs flavor=cockroachdb")]
+    [InlineData("flavor=oracle", "invalid value \"oracle\" for flavor; expected auto, postgresql, cockroachdb")]
+    [InlineData("retry_drained=1", "retry_drained requires flavor=cockroachdb")]
+    [InlineData("move_sessions=1", "move_sessions requires flavor=cockroachdb")]
+    [InlineData("follower_reads=1", "follower_reads requires flavor=cockroachdb")]
+    [InlineData("quality_of_service=critical", "quality_of_service=critical requires flavor=cockroachdb")]
     [InlineData(
         "quality_of_service=low",
-        "quality_of_service = \"low\" is not allowed; it takes background, regular, critical"
+        "invalid value \"low\" for quality_of_service; expected background, regular, critical"
     )]
-    [InlineData("by_application=report", "it takes a comma-separated list of application:entry")]
-    [InlineData("by_application=report:b", "\"report\" is to be served by \"b\", which has no entry in [databases]")]
-    [InlineData("server_lifetime_jitter=101%", "server_lifetime_jitter = \"101%\" is not allowed; it takes 0% to 100%")]
+    [InlineData("by_application=report", "expected a comma-separated list of application:entry")]
+    [InlineData("by_application=report:b", "routes \"report\" to \"b\", which is not in [databases]")]
+    [InlineData("server_lifetime_jitter=101%", "invalid value \"101%\" for server_lifetime_jitter; expected 0% to 100%")]
     public void Other_words_are_refused(string words, string problem) =>
         Assert.Contains(
             problem,
@@ -117,25 +117,25 @@ public sealed class FlavorTests
     [InlineData("pool_size=96", null)]
     [InlineData(
         "pool_size=145",
-        "the pool size (145) is far more than CockroachDB can use at a time; 3 hosts with 8 vCPUs each want 48 to 96 in all (2 to 4 for each vCPU)"
+        "the pool size (145) is far more than CockroachDB can use at once; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
     [InlineData(
         "pool_size=23",
-        "the pool size (23) cannot keep the database busy; 3 hosts with 8 vCPUs each want 48 to 96 in all (2 to 4 for each vCPU)"
+        "the pool size (23) cannot keep the database busy; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
     [InlineData(
         "pool_size=0",
-        "the pool size is unlimited; 3 hosts with 8 vCPUs each want 48 to 96 in all (2 to 4 for each vCPU)"
+        "the pool size is unlimited; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
     [InlineData("pool_size=auto auto_pool_size_max=192", null)]
     [InlineData(
         "pool_size=auto auto_pool_size_max=193",
-        "auto_pool_size_max (193) is far more than CockroachDB can use at a time; 3 hosts with 8 vCPUs each want 48 to 96 in all (2 to 4 for each vCPU)"
+        "auto_pool_size_max (193) is far more than CockroachDB can use at once; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
     [InlineData("pool_size=96 virtual_clusters=acme,*,b-2", null)]
     [InlineData(
         "max_db_connections=500",
-        "max_db_connections (500) is far more than CockroachDB can use at a time; 3 hosts with 8 vCPUs each want 48 to 96 in all (2 to 4 for each vCPU)"
+        "max_db_connections (500) is far more than CockroachDB can use at once; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
     public void A_pool_size_that_does_not_fit_the_nodes_is_reported(string words, string? problem)
     {
@@ -167,7 +167,7 @@ public sealed class FlavorTests
         Assert.Equal(
             isTold,
             problems is [string only]
-                && only.Contains("move_sessions = 0: a client keeps its server", StringComparison.Ordinal)
+                && only.Contains("move_sessions = 0, clients are disconnected", StringComparison.Ordinal)
         );
     }
 
@@ -184,7 +184,7 @@ public sealed class FlavorTests
             .Problems;
 
         Assert.Equal(
-            $"t.ini:6: error: database \"a\": virtual_clusters: \"{cluster}\" is not a possible name; it takes lower-case letters, digits and dashes, no dash first, 100 at most",
+            $"t.ini:6: error: database \"a\": virtual_clusters: invalid name \"{cluster}\"; use up to 100 lowercase letters, digits and hyphens, with no leading hyphen",
             Assert.Single(problems)
         );
     }

@@ -7,7 +7,7 @@ public sealed class FrontendConfigTests
     [Theory]
     [InlineData("[frontend x]", "t.ini:5: error: frontend \"x\" has no bind")]
     [InlineData("[web]", "t.ini:5: error: [web] has no listen")]
-    [InlineData("[metrics]", "t.ini:5: error: [metrics] has no otlp_endpoint")]
+    [InlineData("[metrics]", "t.ini:5: error: [metrics] requires otlp_endpoint")]
     public void A_section_without_entries_lacks_what_it_must_have(string section, string problem)
     {
         var (config, problems) = ConfigLoader.LoadText(
@@ -75,25 +75,25 @@ public sealed class FrontendConfigTests
     [Theory]
     [InlineData("bind = *:5433", "has no server")]
     [InlineData("server a = 1.2.3.4:5", "has no bind")]
-    [InlineData("bind = 5433", "is not allowed; it takes a comma-separated list of *:port")]
-    [InlineData("bind = *:70000", "is not allowed")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4", "begins with where it is")]
-    [InlineData("bind = *:5433\nserver a = *:5", "begins with where it is")]
+    [InlineData("bind = 5433", "for bind; expected a comma-separated list of *:port")]
+    [InlineData("bind = *:70000", "invalid value \"*:70000\" for bind")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4", "must start with an address")]
+    [InlineData("bind = *:5433\nserver a = *:5", "must start with an address")]
     [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 wieght=3", "did you mean \"weight\"?")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 weight=300", "it takes 0 to 256")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=smtp", "it takes tcp, pgsql, query")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=http://:8080/a b", "unknown word \"b\"")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=query check_password=my secret", "unknown word (not shown")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 weight=300", "expected 0 to 256")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=smtp", "expected tcp, pgsql, query")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=http://:8080/a b", "unknown key \"b\"")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check=query check_password=my secret", "unknown key (hidden")]
     [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 check inter=0", "not 0")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 rise=0", "it takes 1 to 1000")]
-    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5\nserver a = 1.2.3.4:6", "was defined before")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5 rise=0", "expected 1 to 1000")]
+    [InlineData("bind = *:5433\nserver a = 1.2.3.4:5\nserver a = 1.2.3.4:6", "is already defined")]
     [InlineData(
         "bind = *:5433\nbalance = fastest\nserver a = 1.2.3.4:5",
-        "it takes roundrobin, leastconn, first, source, random"
+        "expected roundrobin, leastconn, first, source, random"
     )]
     [InlineData("bind = *:5433\nbalence = first\nserver a = 1.2.3.4:5", "did you mean \"balance\"?")]
-    [InlineData("bind = *:5433, *:5433\nserver a = 1.2.3.4:5", "is taken by frontend")]
-    [InlineData("bind = *:5433\nserver = 1.2.3.4:5", "a server has a name")]
+    [InlineData("bind = *:5433, *:5433\nserver a = 1.2.3.4:5", "is already used by frontend")]
+    [InlineData("bind = *:5433\nserver = 1.2.3.4:5", "a server needs a name")]
     public void Mistakes_in_a_frontend_are_reported(string lines, string text)
     {
         var (config, problems) = ConfigText.Load($"[pgbouncer]\nauth_type = any\n[frontend in]\n{lines}\n");
@@ -122,7 +122,7 @@ public sealed class FrontendConfigTests
     [InlineData("[frontend a b]")]
     public void A_frontend_needs_a_plain_name(string section) =>
         Assert.Contains(ConfigText.Load($"{section}\nbind = *:1\n").Problems, problem =>
-            problem.Contains("a frontend has a name", StringComparison.Ordinal)
+            problem.Contains("a frontend needs a name", StringComparison.Ordinal)
         );
 
     [Fact]

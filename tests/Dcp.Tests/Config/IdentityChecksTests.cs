@@ -24,7 +24,7 @@ public sealed class IdentityChecksTests : IDisposable
     {
         var rules = _folder.Write("hba", $"host all all all {method}\n");
 
-        Assert.Equal(warns, Warns("user=u", $"auth_type = hba\nauth_hba_file = {rules}", "with a trust rule"));
+        Assert.Equal(warns, Warns("user=u", $"auth_type = hba\nauth_hba_file = {rules}", "a trust rule"));
     }
 
     private bool Warns(string keys, string more, string text)

@@ -39,21 +39,21 @@ public sealed class IniReaderTests
     [InlineData("no equals sign", "t.ini:2: error: expected name = value")]
     [InlineData(
         "two words = x",
-        "t.ini:2: error: expected name = value; a name that has more than letters, digits and _.-* must be in double quotes"
+        "t.ini:2: error: expected name = value; double-quote names with characters other than letters, digits and _.-*"
     )]
     [InlineData(
         "naïve = x",
-        "t.ini:2: error: expected name = value; a name that has more than letters, digits and _.-* must be in double quotes"
+        "t.ini:2: error: expected name = value; double-quote names with characters other than letters, digits and _.-*"
     )]
-    [InlineData("\"open = x", "t.ini:2: error: a name has no closing double quote")]
+    [InlineData("\"open = x", "t.ini:2: error: the name has no closing double quote")]
     [InlineData(
         "\"shut\" x = y",
-        "t.ini:2: error: expected name = value; a name that has more than letters, digits and _.-* must be in double quotes"
+        "t.ini:2: error: expected name = value; double-quote names with characters other than letters, digits and _.-*"
     )]
-    [InlineData("= x", "t.ini:2: error: a name is missing before the =")]
-    [InlineData("\"\" = x", "t.ini:2: error: a name is missing before the =")]
-    [InlineData("[open", "t.ini:2: error: a section has no closing ]")]
-    [InlineData("%include", "t.ini:2: error: %include needs the name of a file")]
+    [InlineData("= x", "t.ini:2: error: missing name before =")]
+    [InlineData("\"\" = x", "t.ini:2: error: missing name before =")]
+    [InlineData("[open", "t.ini:2: error: section header has no closing ]")]
+    [InlineData("%include", "t.ini:2: error: %include requires a file name")]
     public void A_bad_line_is_reported_with_its_line(string line, string expected)
     {
         ProblemList problems = new();
@@ -143,7 +143,7 @@ public sealed class IniReaderTests
 
         var problem = Assert.Single(problems.ToList());
         Assert.Equal((two, 2), (problem.File, problem.Line));
-        Assert.Contains("circle", problem.Text, StringComparison.Ordinal);
+        Assert.Contains("circular include", problem.Text, StringComparison.Ordinal);
     }
 
     [Fact]

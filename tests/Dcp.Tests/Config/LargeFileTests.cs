@@ -53,7 +53,7 @@ public sealed class LargeFileTests
         );
         Assert.Null(config);
         var problem = Assert.Single(problems, problem => problem.Text.Contains("number of nodes"));
-        Assert.StartsWith("the pool size of user \"alice\" (1) is below the number of nodes (2)", problem.Text);
+        Assert.StartsWith("the pool size of user \"alice\" (1) is less than the number of nodes (2)", problem.Text);
     }
 
     /// <summary>Entries that all checks together walk over.</summary>

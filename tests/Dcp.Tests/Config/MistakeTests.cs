@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config;
 /// <summary>Mistakes that people make in configuration files: the cause is named, and nothing worse follows.</summary>
 public sealed class MistakeTests
 {
-    private const string Comment = "a comment must stand on a line of its own";
+    private const string Comment = "a comment must be on its own line";
 
     [Theory]
     [InlineData("[pgbouncer]\nlogfile = dcp.log ; the log", "logfile")]
@@ -97,17 +97,17 @@ public sealed class MistakeTests
             $"[databases]\na = host=a user=u\n[pgbouncer]\n{ConfigText.Quiet}\n{line}\n"
         );
 
-        Assert.Equal(["t.ini:5: warning: pool_mode: leave out the quotes around the value"], problems);
+        Assert.Equal(["t.ini:5: warning: pool_mode: remove the quotes around the value"], problems);
         Assert.Equal(PoolMode.Session, config!.Pooler.PoolMode);
     }
 
     [Theory]
-    [InlineData("host=127.0.0.1:5432", "host has a port in it: write it as port=5432")]
-    [InlineData("host=[::1]:5432", "host has a port in it: write it as port=5432")]
-    [InlineData("host=postgresql://db/app", "host takes a name or an address, not a web address")]
+    [InlineData("host=127.0.0.1:5432", "host must not include a port; use port=5432")]
+    [InlineData("host=[::1]:5432", "host must not include a port; use port=5432")]
+    [InlineData("host=postgresql://db/app", "host must be a host name or an address, not a URL")]
     [InlineData(
         "host=a password=\"secret\"",
-        "the double quotes are part of the password: only single quotes count here"
+        "the double quotes become part of the password; use single quotes instead"
     )]
     public void An_entry_whose_database_cannot_be_reached_is_reported(string entry, string expected)
     {
@@ -129,10 +129,10 @@ public sealed class MistakeTests
         "[databases]\na = host=b prot=5432\n",
         "t.ini:2: error: \"a\": unknown key \"prot\"; did you mean \"port\"?"
     )]
-    [InlineData("", "t.ini: error: there is no setting in this file: it needs [databases] and [pgbouncer]")]
+    [InlineData("", "t.ini: error: the file contains no settings; add [databases] and [pgbouncer] sections")]
     [InlineData(
         "; all is\n# commented out\n\n",
-        "t.ini: error: there is no setting in this file: it needs [databases] and [pgbouncer]"
+        "t.ini: error: the file contains no settings; add [databases] and [pgbouncer] sections"
     )]
     public void Only_the_cause_is_named(string text, string expected) =>
         Assert.Equal(

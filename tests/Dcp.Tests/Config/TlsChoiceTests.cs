@@ -65,9 +65,9 @@ public sealed class TlsChoiceTests
         List<string> problems = [];
         TlsChoice.Suites("nonsense:!aNULL", "unknown", problems);
 
-        Assert.Contains("failed to set the TLSv1.3 cipher suites: \"unknown\" names no suite", problems);
+        Assert.Contains("failed to set the TLSv1.3 cipher suites: \"unknown\" is not a known cipher suite", problems);
         Assert.Contains(
-            "failed to set ciphers: \"nonsense:!aNULL\" stands for no suite of the system's OpenSSL",
+            "failed to set ciphers: \"nonsense:!aNULL\" matches no cipher suite in the system's OpenSSL",
             problems
         );
     }

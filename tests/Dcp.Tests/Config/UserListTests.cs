@@ -33,15 +33,15 @@ public sealed class UserListTests
     }
 
     [Theory]
-    [InlineData("user secret", "a line must be \"user\" \"secret\", both in double quotes; comments start with ;")]
-    [InlineData("# no comment", "a line must be \"user\" \"secret\", both in double quotes; comments start with ;")]
+    [InlineData("user secret", "expected \"user\" \"password\", both in double quotes; comments start with ;")]
+    [InlineData("# no comment", "expected \"user\" \"password\", both in double quotes; comments start with ;")]
     [InlineData("\"user", "the user name has no closing double quote")]
     [InlineData(
         "\"user\" secret",
-        "user \"user\" has no secret: a second field in double quotes must follow (\"\" for none)"
+        "user \"user\" has no password: add a second field in double quotes (\"\" for none)"
     )]
-    [InlineData("\"user\" \"secret", "the secret of user \"user\" has no closing double quote")]
-    [InlineData("\"user\" \"secret\"\"", "the secret of user \"user\" has no closing double quote")]
+    [InlineData("\"user\" \"secret", "the password of user \"user\" has no closing double quote")]
+    [InlineData("\"user\" \"secret\"\"", "the password of user \"user\" has no closing double quote")]
     [InlineData("\"\" \"secret\"", "the user name is empty")]
     public void A_bad_line_is_reported_and_the_others_count(string line, string expected)
     {
@@ -72,7 +72,7 @@ public sealed class UserListTests
     [Fact]
     public void A_broken_scram_secret_is_a_plain_password_and_a_warning() =>
         Assert.StartsWith(
-            "u:1: warning: the secret of user \"a\" starts like a SCRAM secret",
+            "u:1: warning: the password of user \"a\" is not a valid SCRAM secret",
             Assert.Single(Problems("\"a\" \"SCRAM-SHA-256$x\"")),
             StringComparison.Ordinal
         );
@@ -84,7 +84,7 @@ public sealed class UserListTests
 
         Assert.Equal("2", UserList.Parse("\"a\" \"1\"\n\"a\" \"2\"", "u", problems).Find("a")!.Text);
         Assert.Equal(
-            "u:2: note: user \"a\" was listed before; this later line wins",
+            "u:2: note: user \"a\" is already listed; the last line applies",
             Assert.Single(problems.ToList()).ToString()
         );
     }

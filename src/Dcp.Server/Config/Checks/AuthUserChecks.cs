@@ -18,7 +18,7 @@ internal static class AuthUserChecks
             if (where is not null && LacksPassword(where, user) && reported.Add(user))
                 draft.Problems.Warning(
                     entry.AuthUser is null ? draft.PositionOf("auth_user") : entry.At,
-                    $"no password for auth_user \"{user}\": add it to auth_file, unless the database trusts dcp"
+                    $"no password for auth_user \"{user}\": add it to auth_file unless the database trusts dcp"
                 );
         }
     }

@@ -12,7 +12,8 @@ internal static class ClusterChecks
         if (nodes < 2)
         {
             problems.Error(
-                "scope=cluster (or limit_scope) needs a section [cluster] with its nodes ('node NAME = ADDRESS')"
+                "scope=cluster (or limit_scope) requires a [cluster] section that lists the nodes ('node NAME = "
+                    + "ADDRESS')"
             );
             return;
         }
@@ -45,7 +46,8 @@ internal static class ClusterChecks
         if (value > 0 && value < nodes)
             problems.Error(
                 at,
-                $"{limit} ({value}) is below the number of nodes ({nodes}); with scope=cluster each node needs one connection at least"
+                $"{limit} ({value}) is less than the number of nodes ({nodes}); with scope=cluster, each node needs at "
+                    + "least one connection"
             );
     }
 }

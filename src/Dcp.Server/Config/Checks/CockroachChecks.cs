@@ -14,33 +14,37 @@ internal static class CockroachChecks
         var isCockroach = database.Flavor == Flavor.CockroachDb;
         if (isCockroach && settings.PoolMode == PoolMode.Session && !settings.MovesSessions)
             problems.Warning(
-                "pool_mode = session with move_sessions = 0: a client keeps its server, so the connection of each client breaks when its node drains; pool_mode = transaction moves them without an error"
+                "with pool_mode = session and move_sessions = 0, clients are disconnected when their node drains; use "
+                    + "pool_mode = transaction to move them without errors"
             );
         if (settings.MovesSessions && !isCockroach)
-            problems.Error("move_sessions needs flavor=cockroachdb: no other database gives a session away");
+            problems.Error("move_sessions requires flavor=cockroachdb: other databases cannot migrate sessions");
         if ((database.FollowerReads || settings.QualityOfService == QualityOfService.Critical) && !isCockroach)
             problems.Error(
-                $"{(database.FollowerReads ? "follower_reads" : "quality_of_service=critical")} needs flavor=cockroachdb: other databases do not know it"
+                $"{(database.FollowerReads ? "follower_reads" : "quality_of_service=critical")} requires "
+                    + "flavor=cockroachdb: other databases do not support it"
             );
         if (database.FollowsNodeList && database.Check.User is null && database.User is null)
-            problems.Error("node_list=cluster logs in: it needs check_user, or user");
+            problems.Error("node_list=cluster requires check_user or user to log in to the database");
         if (database.FollowsNodeList && !database.Check.IsOn)
             problems.Warning(
-                "node_list=cluster without check: a node that is listed and cannot be reached is found out by failing logins only"
+                "node_list=cluster is set without check, so an unreachable node is detected only when logins fail"
             );
         if (database.VirtualClusters.Names.Count > 0 && database.Flavor == Flavor.PostgreSql)
-            problems.Error("virtual_clusters needs flavor=cockroachdb: no other database has them");
+            problems.Error("virtual_clusters requires flavor=cockroachdb: other databases do not support it");
         foreach (
             var cluster in database.VirtualClusters.Names.Where(cluster =>
                 cluster != "*" && !VirtualCluster.IsName(cluster)
             )
         )
             problems.Error(
-                $"virtual_clusters: \"{cluster}\" is not a possible name; it takes lower-case letters, digits and dashes, no dash first, {VirtualCluster.LongestName} at most"
+                $"virtual_clusters: invalid name \"{cluster}\"; use up to {VirtualCluster.LongestName} lowercase "
+                    + "letters, digits and hyphens, with no leading hyphen"
             );
         if (settings.RunsDrained && !isCockroach)
             problems.Error(
-                "retry_drained needs flavor=cockroachdb: other databases may also disconnect in the middle of a request"
+                "retry_drained requires flavor=cockroachdb: other databases may also disconnect in the middle of a "
+                    + "request"
             );
     }
 
@@ -60,7 +64,8 @@ internal static class CockroachChecks
         var all = (long)own * poolers;
         var vcpus = (long)database.NodeVcpus * database.Targets.Count;
         var wanted =
-            $"{database.Targets.Count} hosts with {database.NodeVcpus} vCPUs each want {Least * vcpus} to {Most * vcpus} in all ({Least} to {Most} for each vCPU)";
+            $"{database.Targets.Count} hosts with {database.NodeVcpus} vCPUs each need {Least * vcpus} to "
+                + $"{Most * vcpus} connections in total ({Least} to {Most} per vCPU)";
         var what =
             isDatabases ? "max_db_connections"
             : isBound ? "auto_pool_size_max"
@@ -70,7 +75,7 @@ internal static class CockroachChecks
         if (own == 0)
             problems.Warning($"{what} is unlimited; {wanted}");
         else if (2 * all > (isBound ? 4 : 3) * Most * vcpus)
-            problems.Warning($"{given} is far more than CockroachDB can use at a time; {wanted}");
+            problems.Warning($"{given} is far more than CockroachDB can use at once; {wanted}");
         else if (2 * all < Least * vcpus)
             problems.Warning($"{given} cannot keep the database busy; {wanted}");
     }

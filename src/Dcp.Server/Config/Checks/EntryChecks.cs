@@ -10,7 +10,8 @@ internal static class EntryChecks
         foreach (var database in config.Entries)
             Database(config, database, draft.Problems);
         if (!config.Entries.Any() && config.Frontends.Count == 0 && !draft.Problems.HasErrors)
-            draft.Problems.Warning(draft.WholeFile, "[databases] has no entry: clients can reach the console only");
+            draft.Problems.Warning(draft.WholeFile,
+                "[databases] is empty, so clients can reach only the admin console");
         Users(config, draft.Problems);
         AuthUserChecks.Run(config, draft);
         foreach (var peer in config.Peers.Values)
@@ -28,8 +29,7 @@ internal static class EntryChecks
         {
             if (!config.Databases.ContainsKey(entry))
                 problems.Error(
-                    $"by_application: \"{application}\" is to be served by \"{entry}\", "
-                        + "which has no entry in [databases]"
+                    $"by_application routes \"{application}\" to \"{entry}\", which is not in [databases]"
                 );
         }
 
@@ -37,7 +37,7 @@ internal static class EntryChecks
         ClusterChecks.Check(config, database, problems);
         FrontendChecks.Check(database.Check, problems);
         if (database.Check.Method.Kind == CheckKind.Query && database.Check.User is null && database.User is null)
-            problems.Error("check=query logs in: it needs check_user, or user");
+            problems.Error("check=query requires check_user or user to log in to the database");
         ReadsChecks.Check(config, database, problems);
         IdentityChecks.Check(config, database, problems);
         PasswordChecks.Check(config, database, problems);
@@ -60,14 +60,14 @@ internal static class EntryChecks
     private static void Login(DcpConfig config, DatabaseConfig database, EntryProblems problems)
     {
         if (database.AuthDbName == DcpConfig.ConsoleDatabase)
-            problems.Warning("auth_dbname names the console, where no user can be looked up");
+            problems.Warning("auth_dbname refers to the admin console, which cannot look up users");
         else if (database.AuthDbName is { Length: > 0 } asked && config.FindDatabase(asked) is null)
             problems.Warning(
-                $"auth_dbname: [databases] has no entry \"{asked}\", and none for *: "
-                    + "auth_query cannot be run there"
+                $"auth_dbname: [databases] has no entry for \"{asked}\" or *, so auth_query cannot run"
             );
         if (config.Pooler.AuthType == AuthType.Any && database.User is null)
-            problems.All.Warning(problems.At, $"{problems.Name} can never be used: auth_type = any needs user= in it");
+            problems.All.Warning(problems.At,
+                $"{problems.Name} cannot be used: auth_type = any requires user= in the entry");
         if (database.User is null && database.Password is not null)
             problems.Warning("password has no effect without user");
         if (database.User is null)
@@ -75,7 +75,7 @@ internal static class EntryChecks
         var secret = database.Password ?? config.Secrets.Find(database.User);
         if (secret?.Kind == SecretKind.ScramSha256)
             problems.Warning(
-                $"a SCRAM secret cannot log user \"{database.User}\" in at the server; give the plain password"
+                $"dcp cannot log in as user \"{database.User}\" with a SCRAM secret; use the plain-text password"
             );
     }
 

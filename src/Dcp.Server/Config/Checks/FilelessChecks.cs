@@ -11,7 +11,7 @@ internal static class FilelessChecks
         if (config.HasNoUsers && string.IsNullOrEmpty(config.Pooler.AuthFile) && !draft.Problems.HasErrors)
             draft.Problems.Error(
                 draft.WholeFile,
-                $"no user can log in: give a user and a password, as in {DatabaseUrl.Form}, or set DCP_USERLIST"
+                $"no user can log in: specify a user and password, as in {DatabaseUrl.Form}, or set DCP_USERLIST"
             );
     }
 }

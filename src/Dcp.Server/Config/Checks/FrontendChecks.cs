@@ -15,7 +15,8 @@ internal static class FrontendChecks
             if (frontend.IdleLimit == TimeSpan.Zero)
                 draft.Problems.Note(
                     frontend.At,
-                    $"{name} has neither timeout_client nor timeout_server: connections whose clients vanish stay until TCP keep-alive notices"
+                    $"{name} has neither timeout_client nor timeout_server, so connections of dead clients stay open "
+                        + "until TCP keepalive detects them"
                 );
         }
     }
@@ -28,7 +29,7 @@ internal static class FrontendChecks
     {
         if (check.IsOn && check.Timeout > check.Inter)
             problems.Note(
-                "check_timeout is longer than inter; the next check begins inter after the last one has ended"
+                "check_timeout is longer than inter; the interval starts only when the previous check ends"
             );
         if (check.Expect is not null && check.Method.Kind != CheckKind.Query)
             problems.Warning("check_expect has no effect without check=query");

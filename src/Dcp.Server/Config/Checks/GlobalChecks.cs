@@ -27,8 +27,8 @@ internal static class GlobalChecks
         if (pooler.ListenAddr.Names.Count == 0 && pooler.UnixSocketDir.Length == 0 && !hasOthers)
             draft.Problems.Error(
                 draft.PositionOf("listen_addr"),
-                "nothing to listen on: set listen_addr (* is every address) or unix_socket_dir, or write a "
-                    + "[frontend NAME]"
+                "nothing to listen on: set listen_addr (* for all addresses) or unix_socket_dir, or add a [frontend "
+                    + "NAME] section"
             );
         foreach (var address in pooler.ListenAddr.Names)
         {
@@ -39,7 +39,7 @@ internal static class GlobalChecks
             )
                 draft.Problems.Error(
                     draft.PositionOf("listen_addr"),
-                    $"listen_addr: \"{SettingsTable.Shorten(address)}\" is neither an address nor a host name nor *"
+                    $"listen_addr: \"{SettingsTable.Shorten(address)}\" is not an IP address, a host name or *"
                 );
         }
         var directory = pooler.UnixSocketDir;
@@ -49,11 +49,11 @@ internal static class GlobalChecks
         if (Target.SocketPathTooLong(directory, pooler.ListenPort))
             draft.Problems.Error(
                 at,
-                $"unix_socket_dir is too long: with /.s.PGSQL.{pooler.ListenPort} it may have "
+                $"unix_socket_dir is too long: the path including /.s.PGSQL.{pooler.ListenPort} must not exceed "
                     + $"{Target.LongestSocketPath} bytes"
             );
         else if (!directory.StartsWith('@') && !Directory.Exists(directory))
-            draft.Problems.Fault(at, $"unix_socket_dir: there is no directory {directory}");
+            draft.Problems.Fault(at, $"unix_socket_dir: directory {directory} does not exist");
     }
 
     /// <summary>Checks the files and directories that dcp writes to.</summary>
@@ -65,7 +65,7 @@ internal static class GlobalChecks
         )
         {
             if (Path.GetDirectoryName(file) is { Length: > 0 } directory && !Directory.Exists(directory))
-                draft.Problems.Warning(draft.PositionOf(setting), $"{setting}: there is no directory {directory}");
+                draft.Problems.Warning(draft.PositionOf(setting), $"{setting}: directory {directory} does not exist");
         }
         // A keytab may also have a type before its path, as in FILE:/etc/dcp.keytab.
         if (pooler.KrbServerKeyFile is ['/', ..] and var keytab && !File.Exists(keytab))
@@ -76,8 +76,8 @@ internal static class GlobalChecks
         if (!PoolerSettings.SyslogFacilities.Contains(pooler.SyslogFacility))
             draft.Problems.Warning(
                 draft.PositionOf("syslog_facility"),
-                $"syslog_facility = \"{SettingsTable.Shorten(pooler.SyslogFacility)}\" is not known, and daemon is "
-                    + $"used; it takes {string.Join(", ", PoolerSettings.SyslogFacilities)}"
+                $"unknown syslog_facility \"{SettingsTable.Shorten(pooler.SyslogFacility)}\", using daemon; expected "
+                    + $"one of {string.Join(", ", PoolerSettings.SyslogFacilities)}"
             );
     }
 
@@ -85,11 +85,11 @@ internal static class GlobalChecks
     {
         var pooler = config.Pooler;
         if (pooler.AuthType == AuthType.Ldap && string.IsNullOrEmpty(pooler.AuthLdapOptions))
-            draft.Problems.Error(draft.PositionOf("auth_type"), "auth_type = ldap needs auth_ldap_options");
+            draft.Problems.Error(draft.PositionOf("auth_type"), "auth_type = ldap requires auth_ldap_options");
         if (pooler.AuthDbName is { Length: > 0 } asked && config.FindDatabase(asked) is null)
             draft.Problems.Warning(
                 draft.PositionOf("auth_dbname"),
-                $"auth_dbname: [databases] has no entry \"{asked}\", and none for *: auth_query cannot be run there"
+                $"auth_dbname: [databases] has no entry for \"{asked}\" or *, so auth_query cannot run"
             );
         if (
             pooler.AuthType == AuthType.Cert
@@ -97,8 +97,7 @@ internal static class GlobalChecks
         )
             draft.Problems.Warning(
                 draft.PositionOf("auth_type"),
-                "no client can log in: auth_type = cert needs client_tls_sslmode, and client_tls_ca_file to check "
-                    + "certificates by"
+                "no client can log in: auth_type = cert requires client_tls_sslmode and client_tls_ca_file"
             );
         else if (
             !draft.Problems.HasErrors
@@ -108,14 +107,14 @@ internal static class GlobalChecks
         )
             draft.Problems.Warning(
                 draft.PositionOf("auth_type"),
-                $"no user can log in: auth_type = {Kinds.AuthType.Format(pooler.AuthType)} needs users, and "
+                $"no user can log in: auth_type = {Kinds.AuthType.Format(pooler.AuthType)} requires a user list, but "
                     + "auth_file is not set"
             );
         if (pooler.AuthType == AuthType.Any && pooler.AdminUsers.Names.Count > 0)
             draft.Problems.Warning(
                 draft.PositionOf("auth_type"),
-                "auth_type = any asks for no password: any client that gives a name of admin_users may do everything "
-                    + "in the console"
+                "auth_type = any requires no password, so any client that uses a name in admin_users has full access "
+                    + "to the admin console"
             );
         if (pooler.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap || AsksDatabases(config))
             return;
@@ -153,7 +152,7 @@ internal static class GlobalChecks
             var severity = setting.Same(pooler, PoolerSettings.Default)
                 ? ProblemSeverity.Note
                 : ProblemSeverity.Warning;
-            draft.Problems.Add(severity, at, $"{name} is accepted but has no effect in this version: {why}");
+            draft.Problems.Add(severity, at, $"{name} is accepted but has no effect: {why}");
         }
     }
 }

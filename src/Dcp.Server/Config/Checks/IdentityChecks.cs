@@ -7,18 +7,19 @@ internal static class IdentityChecks
     {
         var identity = database.Identity;
         if ((identity.Setting is null) != (identity.Key is null))
-            problems.Error("identity_setting and identity_key_file need each other: names are always signed");
+            problems.Error(
+                "identity_setting and identity_key_file must be set together, because the identity is always signed");
         if (identity.Setting is not { } setting)
             return;
         if (!setting.Contains('.', StringComparison.Ordinal))
-            problems.Error("identity_setting needs a name with a dot, such as app.user");
+            problems.Error("identity_setting must contain a dot, such as app.user");
         if (database.Flavor == Flavor.CockroachDb)
-            problems.Error("identity_setting works with PostgreSQL only");
+            problems.Error("identity_setting is supported only on PostgreSQL");
         if (config.Pooler.AuthType is AuthType.Any or AuthType.Trust)
-            problems.Warning("identity_setting is not reliable: with this auth_type clients prove no name");
+            problems.Warning("identity_setting is not reliable: this auth_type does not authenticate clients");
         if (config.Pooler.AuthType == AuthType.Hba && identity.Source == IdentitySource.User && config.Hba.HasTrust)
             problems.Warning(
-                "identity_setting is not reliable: with a trust rule in auth_hba_file clients prove no name"
+                "identity_setting is not reliable: a trust rule in auth_hba_file admits clients without authentication"
             );
         string?[] users = database.User is null ? [null, .. config.Users.Keys] : [database.User];
         if (
@@ -29,9 +30,10 @@ internal static class IdentityChecks
         )
             problems.Warning(
                 "identity_setting is not reliable with transaction_state = ignore: a tenant's temporary tables and "
-                    + "settings reach the next one"
+                    + "settings leak to the next tenant"
             );
         if (config.SettingsOf(database).PoolMode == PoolMode.Session)
-            problems.Warning("identity_setting with pool_mode = session: a client that runs RESET ALL loses its name");
+            problems.Warning(
+                "identity_setting with pool_mode = session: a client that runs RESET ALL loses its identity");
     }
 }

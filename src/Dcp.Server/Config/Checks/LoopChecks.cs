@@ -11,8 +11,8 @@ internal static class LoopChecks
     {
         if (IsLoop(config, database))
             problems.Fault(
-                $"{database.Targets[0]} is dcp's own address, so dcp would connect to itself in a loop; "
-                    + "give the database's host and port"
+                $"{database.Targets[0]} is dcp's own address, so dcp would connect to itself in a loop; specify the "
+                    + "database's host and port"
             );
     }
 

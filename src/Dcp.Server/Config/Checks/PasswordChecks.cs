@@ -9,7 +9,7 @@ internal static class PasswordChecks
         if (!source.IsSet)
             return;
         if (source is { Command: not null, File: not null } || database.Password is not null)
-            problems.Error("only one of password, password_command and password_file can say how its servers log in");
+            problems.Error("set only one of password, password_command and password_file");
         if (source.File is { } file && !UserFile.IsOne(file) && !File.Exists(file))
             problems.Fault($"password_file {file}: No such file or directory");
         if (
@@ -21,13 +21,13 @@ internal static class PasswordChecks
             )
         )
             problems.Warning(
-                "its checks do not use password_command or password_file: give them a user of their own "
-                    + "(check_user, check_password), or take check=pgsql"
+                "health checks do not use password_command or password_file; set check_user and check_password, or use "
+                    + "check=pgsql"
             );
         if (config.Pooler.ServerTlsSslMode < SslMode.Require && database.Targets.Any(target => !target.IsUnix))
             problems.Note(
-                "a database that checks such a password elsewhere asks for it in clear text: set "
-                    + "server_tls_sslmode = verify-full"
+                "a database that verifies this password externally requests it in clear text; set server_tls_sslmode = "
+                    + "verify-full"
             );
     }
 }

@@ -14,7 +14,7 @@ internal static class PeerChecks
         if (!pooler.PeerDivideLimit)
             return;
         if (pooler.PeerDnsName.Length == 0)
-            draft.Problems.Error(divideAt, $"peer_divide_limit needs {Name}, whose addresses it counts");
+            draft.Problems.Error(divideAt, $"peer_divide_limit requires {Name} to count the peers");
         else if (HostGroup.Of(config).All(group => group.LimitOf(pooler) == 0))
             draft.Problems.Warning(divideAt, "peer_divide_limit has no effect without max_host_connections");
     }
@@ -24,11 +24,12 @@ internal static class PeerChecks
         {
             // A key that cannot be read has been reported.
             { PeerKey: null } when !draft.Problems.HasErrors =>
-                "needs peer_key_file, with the same key on all peers: 'openssl rand -hex 32' makes one",
-            { ListenAddr.Names.Count: 0 } => "needs listen_addr, at which the peers reach this dcp",
-            var pooler when pooler.PeerPort == pooler.ListenPort => "needs a peer_port that differs from listen_port",
+                "requires peer_key_file, with the same key on all peers; generate one with 'openssl rand -hex 32'",
+            { ListenAddr.Names.Count: 0 } => "requires listen_addr, so that peers can reach this instance",
+            var pooler when pooler.PeerPort == pooler.ListenPort =>
+                "requires a peer_port that differs from listen_port",
             { PeerId: > 0 } => "replaces peer_id and [peers]: use only one of the two",
-            _ when config.ClusterSize > 0 => "cannot be used with [cluster], which passes cancel requests on itself",
+            _ when config.ClusterSize > 0 => "cannot be used with [cluster], which already forwards cancel requests",
             _ => null,
         };
 }

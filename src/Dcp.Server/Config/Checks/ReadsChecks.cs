@@ -10,18 +10,19 @@ internal static class ReadsChecks
         {
             if (reads.Mode != ReadsMode.Off && !database.FollowerReads)
                 problems.Error(
-                    "with CockroachDB, reads needs follower_reads=1 too: "
-                        + "such reads miss what other connections have written in the last five seconds"
+                    "on CockroachDB, reads requires follower_reads=1; follower reads miss the last five seconds of "
+                        + "other connections' writes"
                 );
             if (reads.Consistency == ReadsConsistency.Strong)
-                problems.Error("follower reads see the past: with CockroachDB, reads_consistency can only be session");
+                problems.Error(
+                    "on CockroachDB, reads_consistency must be session, because follower reads return stale data");
             return;
         }
 
         if (reads.Lag is not null && database.Check.User is null && database.User is null)
             problems.Error(
-                $"{(reads.Mode == ReadsMode.Off ? "max_lag" : "reads")} asks the hosts how far they are: "
-                    + "it needs check_user, or user"
+                $"{(reads.Mode == ReadsMode.Off ? "max_lag" : "reads")} requires check_user or user to poll each "
+                    + "host's WAL position"
             );
         if (reads.IsSwitchedOff && database is { SessionAttrs: SessionAttrs.Any, Targets.Count: > 1 })
             problems.Warning(
@@ -30,10 +31,11 @@ internal static class ReadsChecks
         if (reads.Mode == ReadsMode.Off)
             return;
         if (database.SessionAttrs is not (SessionAttrs.ReadWrite or SessionAttrs.Primary))
-            problems.Error("with reads, writes go to the primary: target_session_attrs must be read-write or primary");
+            problems.Error("read/write splitting requires target_session_attrs=read-write or primary");
         if (database.Targets.Count < 2)
-            problems.Warning("reads has no effect with one host: name the standbys too");
+            problems.Warning("reads has no effect with one host: add the standbys to host");
         if (config.SettingsOf(database).PoolMode == PoolMode.Session)
-            problems.Warning("reads has no effect with pool_mode = session: a client keeps its server");
+            problems.Warning(
+                "reads has no effect with pool_mode = session: each client is pinned to one server connection");
     }
 }

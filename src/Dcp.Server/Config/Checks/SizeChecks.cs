@@ -17,12 +17,12 @@ internal static class SizeChecks
         if (reserve == TimeSpan.Zero)
             problems.Warning(
                 draft.PositionOf("reserve_pool_timeout"),
-                "the reserve is never used: reserve_pool_timeout is 0"
+                "the reserve pool is never used: reserve_pool_timeout is 0"
             );
         else if (wait > TimeSpan.Zero && reserve >= wait)
             problems.Warning(
                 draft.PositionOf("reserve_pool_timeout"),
-                "the reserve is never used: query_wait_timeout ends the wait before reserve_pool_timeout"
+                "the reserve pool is never used: query_wait_timeout expires before reserve_pool_timeout"
             );
 
         void AtMost(string setting, int value, string limit, int most) =>
@@ -62,18 +62,18 @@ internal static class SizeChecks
         var (least, most) = (settings.AutoPoolSizeMin, settings.AutoPoolSizeMax);
         if (settings.PoolMode == PoolMode.Session)
             problems.Error(
-                "pool_size = auto needs pool_mode = transaction or statement: in session pooling a server is "
-                    + "not free before its client leaves, and no size makes it so"
+                "pool_size = auto requires pool_mode = transaction or statement: in session pooling, each client holds "
+                    + "a server connection until it disconnects"
             );
         if (database is { AutoPoolSignals.Kind: CheckKind.Query, Check.User: null, User: null })
-            problems.Error("auto_pool_signals=query logs in: it needs check_user, or user");
+            problems.Error("auto_pool_signals=query requires check_user or user to log in to the database");
         if (least > most)
-            problems.Error($"auto_pool_size_min ({least}) is above auto_pool_size_max ({most})");
+            problems.Error($"auto_pool_size_min ({least}) exceeds auto_pool_size_max ({most})");
         AtMost(problems, ("min_pool_size", settings.MinPoolSize), ("auto_pool_size_max", most));
         if (settings.MaxDbConnections > 0 && most > settings.MaxDbConnections)
             problems.Warning(
-                $"auto_pool_size_max ({most}) is above max_db_connections ({settings.MaxDbConnections}), "
-                    + "which holds, and which the steering does not know"
+                $"auto_pool_size_max ({most}) exceeds max_db_connections ({settings.MaxDbConnections}), which still "
+                    + "applies but is ignored by automatic sizing"
             );
         if (settings.ReservePoolSize > 0)
             problems.Warning("reserve_pool_size has no effect with pool_size = auto");
@@ -94,7 +94,7 @@ internal static class SizeChecks
         if (limit.Value > 0 && setting.Value > limit.Value)
             problems.Warning(
                 at,
-                $"{where}{setting.Name} ({setting.Value}) is above {limit.Name} ({limit.Value}), which holds"
+                $"{where}{setting.Name} ({setting.Value}) exceeds {limit.Name} ({limit.Value}), which takes precedence"
             );
     }
 }

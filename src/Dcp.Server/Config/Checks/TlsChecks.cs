@@ -36,14 +36,15 @@ internal static class TlsChecks
             isThere = false;
             draft.Problems.Error(
                 draft.PositionOf("client_tls_ecdhcurve"),
-                $"TLS setup failed: \"{curves}\" names no curve that the system's OpenSSL has"
+                $"TLS setup failed: the system's OpenSSL does not support the curves \"{curves}\""
             );
         }
 
         if (TlsChoice.Dh(pooler.ClientTlsDheParams) is null)
             draft.Problems.Error(
                 draft.PositionOf("client_tls_dheparams"),
-                $"TLS setup failed: client_tls_dheparams is none, auto or legacy, not \"{pooler.ClientTlsDheParams}\""
+                "TLS setup failed: client_tls_dheparams must be none, auto or legacy, not "
+                    + $"\"{pooler.ClientTlsDheParams}\""
             );
         KeyFile.Check(draft.Problems, draft.PositionOf("client_tls_key_file"), pooler.ClientTlsKeyFile, "");
         if (isThere)
@@ -57,7 +58,8 @@ internal static class TlsChecks
         if (pooler is { ServerTlsSslNegotiation: SslNegotiation.Direct, ServerTlsSslMode: < SslMode.Require })
             draft.Problems.Error(
                 draft.PositionOf("server_tls_sslnegotiation"),
-                $"server_tls_sslnegotiation = direct needs a server_tls_sslmode of require, verify-ca or verify-full: with {Kinds.SslMode.Format(pooler.ServerTlsSslMode)} a server without TLS must be asked first"
+                "server_tls_sslnegotiation = direct requires server_tls_sslmode = require, verify-ca or verify-full: "
+                    + $"{Kinds.SslMode.Format(pooler.ServerTlsSslMode)} must first negotiate whether to use TLS"
             );
         var byUser = UserFile.IsOne(pooler.ServerTlsCertFile) || UserFile.IsOne(pooler.ServerTlsKeyFile);
         if (byUser)

@@ -17,7 +17,7 @@ internal static class UserFileChecks
         {
             draft.Problems.Error(
                 draft.PositionOf(Key),
-                $"{Key} has %u and {Certificate} does not: each user needs both, or all share both"
+                $"{Key} contains %u but {Certificate} does not: use it in both or neither"
             );
             return;
         }
@@ -25,7 +25,7 @@ internal static class UserFileChecks
         {
             draft.Problems.Error(
                 draft.PositionOf(Certificate),
-                $"{Certificate} has %u and {Key} does not: each user needs both, or all share both"
+                $"{Certificate} contains %u but {Key} does not: use it in both or neither"
             );
             return;
         }
@@ -49,7 +49,7 @@ internal static class UserFileChecks
         if (!string.IsNullOrEmpty(folder) && !UserFile.IsOne(folder) && !Directory.Exists(folder))
             draft.Problems.Error(
                 draft.PositionOf(setting),
-                $"TLS setup failed: {setting}: there is no directory {folder}"
+                $"TLS setup failed: {setting}: directory {folder} does not exist"
             );
     }
 
@@ -59,7 +59,7 @@ internal static class UserFileChecks
         if (own is null)
             draft.Problems.Warning(
                 at,
-                $"user \"{user}\" cannot have a {setting}: its name cannot be part of a file's name; allowed are {UserFile.Allowed}"
+                $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.Allowed}"
             );
         else if (!File.Exists(own))
             draft.Problems.Warning(

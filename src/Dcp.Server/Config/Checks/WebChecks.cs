@@ -15,12 +15,14 @@ internal static class WebChecks
             if (web.Users.Count == 0 && !web.Insecure.Contains(WebConfig.NoAuth))
                 problems.Error(
                     web.At,
-                    $"[web]: {address} can be reached from other hosts without a login; add user NAME or token NAME, or insecure = {WebConfig.NoAuth}"
+                    $"[web]: {address} is reachable from other hosts without authentication; add a user or token, or "
+                        + $"set insecure = {WebConfig.NoAuth}"
                 );
             if (!web.HasTls && !web.Insecure.Contains(WebConfig.NoTls))
                 problems.Error(
                     web.At,
-                    $"[web]: {address} can be reached from other hosts and nothing is encrypted; set tls_cert_file, or insecure = {WebConfig.NoTls}"
+                    $"[web]: {address} is reachable from other hosts without TLS; set tls_cert_file or insecure = "
+                        + $"{WebConfig.NoTls}"
                 );
         }
 
@@ -46,12 +48,12 @@ internal static class WebChecks
                     ? ProblemSeverity.Error
                     : ProblemSeverity.Fault,
                 user.At,
-                $"[web]: user {user.Name} has no password: write one behind the role, or have the user in auth_file"
+                $"[web]: user {user.Name} has no password: add one after the role, or add the user to auth_file"
             );
         else if (user.Secret is not null && secret.Kind == SecretKind.Plain)
             problems.Note(
                 user.At,
-                $"[web]: the password of user {user.Name} stands in the file as it is; 'dcp secret' makes a SCRAM-SHA-256 secret of it"
+                $"[web]: the password of user {user.Name} is stored in plain text; hash it with 'dcp secret'"
             );
     }
 }

@@ -41,7 +41,7 @@ internal sealed record HaproxyCheck(string Method, string More, string? Port, bo
             remarks.LeftOut(
                 askedAt,
                 $"healthcheck {name}",
-                "there is no such section: the check only connects, so a standby is up like a primary"
+                "no such section; the check only connects, so it cannot tell a standby from a primary"
             );
             return s_connect;
         }
@@ -52,7 +52,7 @@ internal sealed record HaproxyCheck(string Method, string More, string? Port, bo
             var own = line.Keyword == "type" ? new HaproxyLine(line.Number, ["option", .. line.Words.Skip(1)]) : line;
             plain.Lines.Add(own);
             if (own != line && own[1] is not ("httpchk" or "tcp-check" or "pgsql-check"))
-                remarks.LeftOut(line, "dcp knows the protocol of PostgreSQL and HTTP; this check only connects");
+                remarks.LeftOut(line, "only PostgreSQL and HTTP checks are supported; this check only connects");
             else if (own.Keyword != "option")
                 HaproxyProxy.Remark(own, isDefault: false, remarks);
         }

@@ -22,8 +22,8 @@ internal static class HaproxyFrontend
                 section.Number,
                 what,
                 isPage
-                    ? "dcp's page, with HAProxy's ;csv, is a section [web]; its users are not taken over"
-                    : "mode http: dcp passes TCP on"
+                    ? "use a [web] section, which also serves HAProxy's ;csv; users are not imported"
+                    : "mode http is not supported; dcp forwards TCP only"
             );
             return false;
         }
@@ -112,13 +112,13 @@ internal static class HaproxyFrontend
                     remarks.NotNeeded(
                         line.Number,
                         shown,
-                        word == "v4v6" ? "* listens on IPv4 and IPv6" : "it changes nothing for clients"
+                        word == "v4v6" ? "* listens on IPv4 and IPv6" : "it does not affect clients"
                     );
                 else
                     remarks.LeftOut(
                         line.Number,
                         shown,
-                        word == "ssl" ? "TLS is passed on as it is" : "dcp has nothing like it"
+                        word == "ssl" ? "TLS is passed through" : "dcp has no equivalent"
                     );
             }
         }
@@ -136,7 +136,7 @@ internal static class HaproxyFrontend
             || word.StartsWith("random", StringComparison.Ordinal)
         )
             return word;
-        remarks.LeftOut(line, "dcp balances by roundrobin, leastconn, first, source and random; roundrobin is taken");
+        remarks.LeftOut(line, "dcp supports roundrobin, leastconn, first, source and random; using roundrobin");
         return null;
     }
 }

@@ -8,7 +8,7 @@ internal static class HaproxyGlobal
     internal static void Write(IEnumerable<HaproxySection> sections, StringBuilder output, HaproxyRemarks remarks)
     {
         output.Append(
-            "[pgbouncer]\n; the console is on the Unix socket: psql -h /tmp -p 6432 -U pgbouncer pgbouncer\n"
+            "[pgbouncer]\n; the admin console is on the Unix socket: psql -h /tmp -p 6432 -U pgbouncer pgbouncer\n"
         );
         foreach (var line in sections.Where(section => section.Kind == "global").SelectMany(section => section.Lines))
             Translate(line, output, remarks);
@@ -26,13 +26,13 @@ internal static class HaproxyGlobal
             case "maxconn":
                 remarks.NotNeeded(
                     line,
-                    "dcp takes as many connections as it may open files; maxconn of a frontend limits that one"
+                    "only the open file limit applies globally; set maxconn per frontend"
                 );
                 break;
             case "log":
                 remarks.NotNeeded(
                     line,
-                    "the log goes to standard error; logfile and syslog of [pgbouncer] send it elsewhere"
+                    "dcp logs to standard error; set logfile or syslog in [pgbouncer] to change that"
                 );
                 break;
             case "daemon"
@@ -44,23 +44,23 @@ internal static class HaproxyGlobal
             or "gid"
             or "chroot"
             or "ulimit-n":
-                remarks.NotNeeded(line, "a service manager does this");
+                remarks.NotNeeded(line, "the service manager handles this");
                 break;
             case "stats":
-                remarks.NotNeeded(line, "the console has SHOW FRONTENDS, SHOW TARGETS and SET TARGET");
+                remarks.NotNeeded(line, "use SHOW FRONTENDS, SHOW TARGETS and SET TARGET in the admin console");
                 break;
             case "external-check" or "insecure-fork-wanted" or "insecure-setuid-wanted":
-                remarks.NotNeeded(line, "dcp runs no programs for checks");
+                remarks.NotNeeded(line, "dcp does not run external checks");
                 break;
             case var word when word.StartsWith("ssl-", StringComparison.Ordinal) || word is "ca-base" or "crt-base":
-                remarks.NotNeeded(line, "TLS is passed on as it is");
+                remarks.NotNeeded(line, "TLS is passed through");
                 break;
             case var word when word.StartsWith('.'):
                 break;
             case var word
                 when word.StartsWith("tune.", StringComparison.Ordinal)
                     || word is "spread-checks" or "nbproc" or "cpu-map":
-                remarks.NotNeeded(line, "it tunes HAProxy's own machinery");
+                remarks.NotNeeded(line, "it tunes HAProxy internals");
                 break;
             default:
                 remarks.LeftOut(line, "dcp has no such setting");

@@ -29,7 +29,7 @@ internal static class HaproxyHttpCheck
             remarks.LeftOut(
                 option.Number,
                 string.Join(' ', option.Words.Skip(4)),
-                "a check asks in HTTP/1.0 with the target's name as its Host"
+                "checks use HTTP/1.0 with the server's host name in the Host header"
             );
         foreach (var line in backend.All("http-check"))
         {
@@ -47,7 +47,7 @@ internal static class HaproxyHttpCheck
                     remarks.LeftOut(
                         line.Number,
                         $"{line[i]} of http-check connect",
-                        "a check connects to the target's address, with or without TLS"
+                        "checks connect to the server's address, with or without TLS"
                     );
             }
             for (var i = 2; line[1] == "send" && i < line.Words.Count; i += line[i] == "hdr" ? 3 : 2)
@@ -60,12 +60,12 @@ internal static class HaproxyHttpCheck
                     remarks.LeftOut(
                         line.Number,
                         string.Join(' ', line.Words.Skip(i).Take(line[i] == "hdr" ? 3 : 2)),
-                        "a check asks in HTTP/1.0 with the target's name as its Host"
+                        "checks use HTTP/1.0 with the server's host name in the Host header"
                     );
             }
         }
         if (method != "GET")
-            remarks.LeftOut(methodAt, $"method {method}", "a check asks by GET");
+            remarks.LeftOut(methodAt, $"method {method}", "checks always use GET");
         return (PathOf(path), port, isTls);
     }
 

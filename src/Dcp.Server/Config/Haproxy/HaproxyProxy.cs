@@ -14,36 +14,36 @@ internal static class HaproxyProxy
         if (line.Keyword == "log" || line.Is("option", "tcplog") || line.Is("option", "log-health-checks"))
             remarks.NotNeeded(
                 line,
-                "dcp writes one line a connection in tcplog's form, and one for each state that a check changes"
+                "dcp logs each connection in tcplog format, and every health check state change"
             );
         else if (line.Is("option", "redispatch"))
-            remarks.NotNeeded(line, "a server that cannot be reached is always left for the next");
+            remarks.NotNeeded(line, "dcp always tries the next server when one is unreachable");
         else if (line.Is("option", "dontlognull"))
-            remarks.LeftOut(line, "connections without a byte are logged too");
+            remarks.LeftOut(line, "dcp also logs connections that transfer no data");
         else if (line.Is("mode", "tcp") || line.Keyword.StartsWith('.'))
             return;
         else if (line.Keyword == "hash-type")
-            remarks.NotNeeded(line, "source is a consistent hash");
+            remarks.NotNeeded(line, "balance source always uses consistent hashing");
         else if (
             line.Is("option", "splice-auto")
             || line.Is("option", "tcp-smart-accept")
             || line.Is("option", "tcp-smart-connect")
         )
-            remarks.NotNeeded(line, "it tunes HAProxy's own machinery");
+            remarks.NotNeeded(line, "it tunes HAProxy internals");
         else if (line.Keyword == "http-check")
             remarks.LeftOut(
                 line,
-                "a check asks by GET for a path, and looks at one status (check_status) or takes 200 to 399, whatever else the answer says"
+                "checks send a GET and test only the status: check_status, or 200 to 399 by default"
             );
         else if (line.Is("option", "external-check") || line.Keyword == "external-check")
             remarks.LeftOut(
                 line,
-                "dcp runs no programs for checks, and servers with check are asked for a connection: check=query asks the database, agent_port an agent"
+                "dcp does not run external checks, so check only connects; use check=query or agent_port"
             );
         else if (line.Keyword == "option" && line[1].EndsWith("-check", StringComparison.Ordinal))
             remarks.LeftOut(
                 line,
-                "dcp knows the protocol of PostgreSQL and HTTP; servers with check are asked for a connection"
+                "only PostgreSQL and HTTP checks are supported, so check only connects"
             );
         else if (
             line.Is("mode", "http")
@@ -51,13 +51,13 @@ internal static class HaproxyProxy
             || line.Is("option", "httplog")
             || line.Keyword == "errorfile"
         )
-            remarks.LeftOut(line, isDefault ? "dcp passes TCP on" : "dcp passes TCP on and does not look at HTTP");
+            remarks.LeftOut(line, isDefault ? "dcp forwards TCP only" : "dcp forwards TCP and does not inspect HTTP");
         else if (line.Keyword == "stats")
-            remarks.LeftOut(line, "the console has SHOW FRONTENDS and SHOW TARGETS");
+            remarks.LeftOut(line, "use SHOW FRONTENDS and SHOW TARGETS in the admin console");
         else if (line.Keyword == "tcp-request" && line.Words.Contains("reject"))
             remarks.LeftOut(
                 line,
-                "dcp has no such rules: every client that reaches the address is passed on; bind to one that only your clients reach, or let a firewall do this"
+                "dcp has no access rules and forwards every client; bind to a private address or use a firewall"
             );
         else if (
             line.Keyword
@@ -69,9 +69,9 @@ internal static class HaproxyProxy
                 or "stick"
                 or "use-server"
         )
-            remarks.LeftOut(line, "dcp does not choose by rules; every client of a frontend has the same servers");
+            remarks.LeftOut(line, "dcp has no routing rules; all clients of a frontend use the same servers");
         else
-            remarks.LeftOut(line, "dcp has nothing like it");
+            remarks.LeftOut(line, "dcp has no equivalent");
     }
 
     private static bool IsTranslated(HaproxyLine line) =>

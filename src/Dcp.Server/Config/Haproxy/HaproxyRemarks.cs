@@ -13,7 +13,7 @@ internal sealed class HaproxyRemarks(string file, ProblemList problems)
     internal void LeftOut(int line, string what, string why)
     {
         if (_said.Add((line, what)))
-            problems.Warning(new Position(file, line), $"left out: {what} ({why})");
+            problems.Warning(new Position(file, line), $"not imported: {what} ({why})");
     }
 
     /// <summary>Reports an unnecessary line.</summary>

@@ -20,10 +20,10 @@ internal static class HaproxyScript
                 remarks.LeftOut(
                     number,
                     plain.ToString(),
-                    "conditions are not looked at: what stands between them is taken"
+                    "conditions are not evaluated; all lines in the block are imported"
                 );
             else if (Variable(plain) is { } name)
-                remarks.LeftOut(number, name, "variables are not looked up: write the value");
+                remarks.LeftOut(number, name, "variables are not expanded; use a literal value");
         }
     }
 

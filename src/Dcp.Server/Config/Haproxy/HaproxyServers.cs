@@ -51,7 +51,7 @@ internal static class HaproxyServers
             if (line.Keyword == "server-template")
             {
                 address = 3;
-                remarks.NotNeeded(line.Number, $"{line[2]} of server-template", "every address of a name is a server");
+                remarks.NotNeeded(line.Number, $"{line[2]} of server-template", "each resolved address is a server");
             }
 
             HaproxyServerWords own = new()
@@ -73,7 +73,7 @@ internal static class HaproxyServers
                 remarks.LeftOut(
                     line.Number,
                     $"check-ssl of {line[1]}",
-                    $"check={asked.Method} asks without TLS; https:// and query ask with it"
+                    $"check={asked.Method} does not use TLS; https:// and query checks do"
                 );
             var check = own.IsChecked ? $" check={asked.Text(own)}{(areAllAlike ? "" : asked.More)}" : "";
             output
@@ -95,15 +95,15 @@ internal static class HaproxyServers
     {
         var plain = HaproxyAddress.Plain(address);
         if (plain.Contains('$'))
-            return "variables are not looked up: write the value";
+            return "variables are not expanded; use a literal value";
         if (HaproxyAddress.OtherFamily(address) is { } family)
-            return $"dcp does not connect by {family}";
+            return $"dcp does not support {family} addresses";
         if (plain.StartsWith('/') || plain.StartsWith('@'))
             return null;
         var port = plain[(plain.LastIndexOf(':') + 1)..];
         return port.Length > 0 && port.Length < plain.Length && port.All(char.IsAsciiDigit)
             ? null
-            : "a server is host:port or a path";
+            : "a server address must be host:port or a path";
     }
 
     private static void Translate(HaproxyLine line, int from, HaproxyServerWords into, HaproxyRemarks remarks)
@@ -137,7 +137,7 @@ internal static class HaproxyServers
                 remarks.LeftOut(
                     line.Number,
                     $"{word[14..]} of {word}",
-                    "send-proxy-v2 names the client and says nothing of its TLS, which is passed on as it is"
+                    "TLS is passed through, so send-proxy-v2 carries no TLS details"
                 );
             }
             else if (word == "agent-port")
@@ -148,38 +148,38 @@ internal static class HaproxyServers
                 remarks.NotNeeded(
                     line.Number,
                     $"{word} {line[++i]}",
-                    "names are looked up by the system, again when dns_max_ttl is over, and a name that is not known yet does not keep dcp from starting"
+                    "dcp uses the system resolver, refreshes after dns_max_ttl and starts even if a lookup fails"
                 );
             else if (word == "ssl")
                 remarks.LeftOut(
                     line.Number,
                     word,
-                    "TLS is passed on as it is: clients ask the server for it themselves"
+                    "TLS is passed through; clients negotiate it with the server"
                 );
             else if (word == "track")
                 remarks.LeftOut(
                     line.Number,
                     $"{word} {line[++i]}",
-                    "no server follows another's checks: without check it counts as up"
+                    "dcp cannot track another server; a server without check counts as up"
                 );
             else if (word == "maxqueue")
                 remarks.LeftOut(
                     line.Number,
                     $"{word} {line[++i]}",
-                    "a frontend has one queue for all its servers; backlog limits it"
+                    "a frontend has one queue for all its servers, limited by backlog"
                 );
             else
                 remarks.LeftOut(
                     line.Number,
                     HaproxyWords.HasValueBehindServer(word) ? $"{word} {line[++i]}" : word,
-                    "dcp has nothing like it for a server"
+                    "dcp has no equivalent server option"
                 );
         }
     }
 
     private static void Verify(int line, string what, HaproxyRemarks remarks)
     {
-        const string why = "checks by https:// do not verify certificates";
+        const string why = "https:// checks do not verify certificates";
         if (what == "verify none")
             remarks.NotNeeded(line, what, why);
         else

@@ -31,20 +31,21 @@ internal static class HaproxyTcpCheck
             return ("tcp", port);
         if (Said(spoken) is { } said && Words(said, spoken) is { } words)
         {
-            remarks.NotNeeded(spoken[0].Number, "tcp-check, byte by byte", $"check={words.Method} asks the same");
+            remarks.NotNeeded(spoken[0].Number, "binary tcp-check sequence", $"check={words.Method} is equivalent");
             more.Append(words.More);
             return (words.Method, port);
         }
 
         var missing = spoken.Exists(line => line[1] == "expect")
-            ? "; what is expected here is not looked at, so a standby would be up like a primary"
+            ? "; the expect rules are ignored, so a standby would pass as a primary"
             : "";
         remarks.LeftOut(
             spoken[0].Number,
             spoken.Count == 1
                 ? spoken[0].ToString()
                 : $"the sequence of {spoken.Count} tcp-check lines that begins here",
-            $"the check only connects: check=pgsql asks a database whether it takes logins, check=query its answer to check_query{missing}"
+            "the check only connects; use check=pgsql to test logins or check=query to test the result of "
+                + $"check_query{missing}"
         );
         return ("tcp", port);
     }

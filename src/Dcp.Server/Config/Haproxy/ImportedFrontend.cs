@@ -29,7 +29,7 @@ internal sealed class ImportedFrontend
             else if (entry.Name == "balance")
                 ApplyBalance(entry.Value);
             else if (entry.Name == "accept_proxy")
-                _leftOut.Add(("accept-proxy", "name the load balancers in accept_proxy_from"));
+                _leftOut.Add(("accept-proxy", "list the load balancers in accept_proxy_from"));
             else if (entry.Name.StartsWith("server ", StringComparison.Ordinal))
                 AddServer(entry);
         }
@@ -73,7 +73,7 @@ internal sealed class ImportedFrontend
     private void ApplyBalance(string policy)
     {
         if (policy == "source")
-            _leftOut.Add(("balance source", "the servers of a pool serve all clients"));
+            _leftOut.Add(("balance source", "pooled server connections are shared by all clients"));
         else if (policy != "roundrobin")
             Keys["load_balance_hosts"] = policy;
     }
@@ -87,7 +87,8 @@ internal sealed class ImportedFrontend
         foreach (var (key, value) in Known(words.Length > 1 ? words[1] : ""))
         {
             if (!Keys.TryAdd(key, value) && Keys[key] != value)
-                _leftOut.Add(($"{key}={value} of {entry.Name}", "all hosts of a database have the same"));
+                _leftOut.Add(($"{key}={value} of {entry.Name}",
+                    "all hosts of a database entry share the same options"));
         }
     }
 
@@ -107,10 +108,10 @@ internal sealed class ImportedFrontend
     private static string WhyNot(string key) =>
         key switch
         {
-            "maxconn" => "the size of the pools limits connections",
+            "maxconn" => "the pool size limits connections",
             "backup" => "load_balance_hosts=first uses the first host that is up",
-            "send_proxy" or "send_proxy_v2" or "check_send_proxy" => "there is no proxy behind dcp any more",
-            _ => "hosts of a database have nothing like it",
+            "send_proxy" or "send_proxy_v2" or "check_send_proxy" => "there is no longer a proxy behind dcp",
+            _ => "database hosts have no equivalent option",
         };
 
     /// <summary>The role for which a check asks Patroni or PostgreSQL.</summary>

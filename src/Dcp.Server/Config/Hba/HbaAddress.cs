@@ -27,7 +27,7 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
     /// </summary>
     internal static HbaAddress? Read(HbaTokens tokens, out string wrong)
     {
-        wrong = "an address is missing";
+        wrong = "missing address";
         if (!tokens.TryWord(out var word, out var quoted))
             return null;
         if (!quoted && word == "all")
@@ -36,7 +36,7 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
             return SameHost;
         if (!quoted && word == "samenet")
             return SameNetwork;
-        wrong = $"\"{word}\" is not an address, nor one with the bits of its network; names of hosts are not looked up";
+        wrong = $"\"{word}\" is not an IP address or CIDR range; host names are not supported";
         var slash = word.IndexOf('/', StringComparison.Ordinal);
         if (!IPAddress.TryParse(slash < 0 ? word : word[..slash], out var address))
             return null;
@@ -52,7 +52,7 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
             return Network(address, bits);
         }
 
-        wrong = $"{word} needs the bits of its network behind a slash, or a mask";
+        wrong = $"{word} requires a CIDR prefix length or a netmask";
         if (
             !tokens.TryWord(out var mask, out _)
             || !IPAddress.TryParse(mask, out var parsed)

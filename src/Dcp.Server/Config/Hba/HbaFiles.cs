@@ -16,7 +16,7 @@ internal static class HbaFiles
         if (file.Length == 0)
         {
             if (settings.AuthType == AuthType.Hba)
-                problems.Add(severity, positionOf("auth_type"), "auth_type = hba needs auth_hba_file");
+                problems.Add(severity, positionOf("auth_type"), "auth_type = hba requires auth_hba_file");
             return HbaRules.Empty;
         }
 

@@ -15,7 +15,7 @@ internal static class HbaLine
         tokens.TryWord(out var type, out _);
         if (ConnectionOf(type) is not { } connection)
         {
-            wrong = $"\"{type}\" is not local, host, hostssl or hostnossl";
+            wrong = $"invalid connection type \"{type}\"; expected local, host, hostssl or hostnossl";
             return null;
         }
 
@@ -31,10 +31,10 @@ internal static class HbaLine
         {
             wrong = word switch
             {
-                "" => "the method is missing",
+                "" => "missing authentication method",
                 "oauth" or "ident" or "radius" or "sspi" or "bsd" =>
-                    $"dcp does not support PostgreSQL's method \"{word}\"",
-                _ => $"the method \"{word}\" does not exist",
+                    $"dcp does not support the authentication method \"{word}\"",
+                _ => $"invalid authentication method \"{word}\"",
             };
             return null;
         }
@@ -78,10 +78,12 @@ internal static class HbaLine
     private static string WhyNot(HbaMethod method, HbaConnection connection) =>
         method switch
         {
-            HbaMethod.Peer when connection != HbaConnection.Local => "peer is for Unix sockets (local) only",
+            HbaMethod.Peer when connection != HbaConnection.Local =>
+                "peer authentication is only supported on local sockets",
             HbaMethod.Cert when connection is HbaConnection.Local or HbaConnection.HostNoSsl =>
-                "cert needs an encrypted connection",
-            HbaMethod.Gss when connection == HbaConnection.Local => "gss is not for Unix sockets (local)",
+                "cert authentication requires a TLS connection",
+            HbaMethod.Gss when connection == HbaConnection.Local =>
+                "gss authentication is not supported on local sockets",
             _ => "",
         };
 
@@ -119,7 +121,7 @@ internal static class HbaLine
                     realm = realm with { Only = value };
                     break;
                 default:
-                    wrong = $"\"{option}\" is no option of this method";
+                    wrong = $"invalid option \"{option}\" for this authentication method";
                     break;
             }
 
@@ -128,7 +130,7 @@ internal static class HbaLine
         }
 
         if (!tokens.AtEnd)
-            wrong = "a comma behind the method";
+            wrong = "unexpected comma after the authentication method";
         return wrong.Length == 0;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class HbaNames
         {
             if (!tokens.TryWord(out var word, out var quoted))
             {
-                wrong = ofDatabases ? "a database is missing" : "a user is missing";
+                wrong = ofDatabases ? "missing database" : "missing user";
                 return null;
             }
 
@@ -73,7 +73,7 @@ internal sealed class HbaNames
         else if (ofDatabases && word == "replication")
             _replication = true;
         else if (word is "samerole" or "samegroup" || word.StartsWith('+'))
-            return $"{word}: which roles a user is a member of only the database knows, and it is not asked";
+            return $"{word}: matching by role membership is not supported";
         else if (word.StartsWith('@'))
             return AddFile(word[1..], readFile);
         else
@@ -84,7 +84,7 @@ internal sealed class HbaNames
     private string AddFile(string file, Func<string, string?> readFile)
     {
         if (readFile(file) is not { } text)
-            return $"the file {file} cannot be read";
+            return $"cannot read file {file}";
         foreach (var line in text.Split('\n'))
         {
             HbaTokens tokens = new(line);
@@ -93,7 +93,7 @@ internal sealed class HbaNames
                 if (!tokens.TryWord(out var word, out var quoted))
                     tokens.SkipComma();
                 else if (AddOfFile(word, quoted) is { Length: > 0 } wrong)
-                    return $"the file {file}: {wrong}";
+                    return $"file {file}: {wrong}";
             }
         }
 

@@ -50,12 +50,12 @@ internal sealed class HbaReader(
         var rule = HbaLine.Read(tokens, at.Line, maps, name => readFile(Path.Combine(folder, name)), out var wrong);
         if (rule is null || tokens.IsBroken)
         {
-            problems.Warning(at, $"this line is left out: {(tokens.IsBroken ? "a quote is not closed" : wrong)}");
+            problems.Warning(at, $"line ignored: {(tokens.IsBroken ? "unterminated quote" : wrong)}");
             return;
         }
 
         if (rule.Addresses.HasStrayBits)
-            problems.Warning(at, "the address has bits outside of its mask, which do not count");
+            problems.Warning(at, "the address has bits set outside its mask; they are ignored");
         rules.Add(rule);
     }
 
@@ -69,7 +69,8 @@ internal sealed class HbaReader(
             : word == "include_dir" ? listFolder(path)
             : (IReadOnlyList<string>)[path];
         if (files is null || depth >= Deepest)
-            return Refuse(at, $"{word} {name}", depth >= Deepest ? "files include each other" : "it cannot be read");
+            return Refuse(at, $"{word} {name}", depth >= Deepest ?
+                "circular or too deeply nested includes" : "cannot be read");
         foreach (var one in files)
         {
             if (readFile(one) is { } text)
@@ -88,7 +89,7 @@ internal sealed class HbaReader(
 
     private bool Refuse(Position at, string what, string why)
     {
-        problems.Fault(at, $"{what}: {why}, and so no line from here on lets anybody in");
+        problems.Fault(at, $"{what}: {why}; all following rules are ignored");
         return false;
     }
 }

@@ -25,7 +25,7 @@ public sealed class IdentMaps
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
                 continue;
-            var wrong = "a map's name, a system user and a user must stand on it, and nothing else";
+            var wrong = "expected exactly three fields: map name, system user and database user";
             if (
                 tokens.TryWord(out var name, out _)
                 && tokens.TryWord(out var system, out _)
@@ -39,7 +39,7 @@ public sealed class IdentMaps
             }
 
             if (wrong.Length > 0)
-                problems.Warning(at, $"this line is left out: {wrong}");
+                problems.Warning(at, $"line ignored: {wrong}");
         }
 
         return maps;

@@ -22,7 +22,7 @@ internal sealed class IdentPair(string system, NamePattern? systems, string? use
             return null;
         if (user.StartsWith('+') && !quoted)
         {
-            wrong = $"{user}: which roles a user is a member of only the database knows, and it is not asked";
+            wrong = $"{user}: matching by role membership is not supported";
             return null;
         }
 

@@ -25,7 +25,7 @@ internal sealed class NamePattern
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
         {
-            wrong = $"\"{word}\" is no regular expression that can be used: {exception.Message}";
+            wrong = $"invalid regular expression \"{word}\": {exception.Message}";
             return null;
         }
     }

@@ -89,13 +89,13 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
     private string? WhyNot(string path, string full)
     {
         if (_open.Contains(full))
-            return $"%include {path}: this file is being read already; includes must not form a circle";
+            return $"%include {path}: circular include";
         if (_open.Count > DeepestInclude)
-            return $"%include {path}: includes are nested more than {DeepestInclude} deep";
+            return $"%include {path}: includes are nested more than {DeepestInclude} levels deep";
         if (_files.Count >= MostFiles)
             return $"%include {path}: more than {MostFiles} files";
         return _bytesLeft < 0
-            ? $"%include {path}: more than {TextFile.LongestConfig >> 20} MB of configuration in all"
+            ? $"%include {path}: more than {TextFile.LongestConfig >> 20} MB of configuration in total"
             : null;
     }
 
@@ -118,11 +118,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
             // A faulty comment has no effect, and a faulty entry only affects its own clients. Anything else changes
             // the meaning of later lines.
             if (line[0] is ';' or '#')
-                problems.Warning(at, "this comment has bytes that are not UTF-8");
+                problems.Warning(at, "this comment contains invalid UTF-8");
             else if (_section is Config.Sections.Databases && line[0] is not ('[' or '%'))
                 problems.Fault(at, TextFile.NotUtf8);
             else
-                problems.Error(at, "not a text file: bytes that are not UTF-8");
+                problems.Error(at, "not a text file: invalid UTF-8");
             return;
         }
         while (!line.IsEmpty && line[0] is not (';' or '#'))
@@ -140,7 +140,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
 
     private void OpenSection(string? name, Position at)
     {
-        var wrong = name is null ? "a section has no closing ]" : refuse(name);
+        var wrong = name is null ? "section header has no closing ]" : refuse(name);
         _section = name;
         _skip = wrong is not null;
         if (wrong is not null)
@@ -164,7 +164,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
         if (_section is null)
         {
             if (!_outsideReported)
-                problems.Error(at, "a setting must stand in a section, such as [pgbouncer]");
+                problems.Error(at, "a setting must be inside a section, such as [pgbouncer]");
             _outsideReported = true;
             return;
         }
@@ -177,7 +177,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
     private void ReadInclude(string path, Position at)
     {
         if (path.Length == 0)
-            problems.Error(at, "%include needs the name of a file");
+            problems.Error(at, "%include requires a file name");
         else
             ReadFile(AlsoIn is { } other && !Path.Exists(path) ? Path.Combine(other, path) : path, at);
     }
@@ -193,7 +193,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
             return "expected name = value";
         var quoted = line[0] == '"';
         if (quoted && !QuotedText.TryRead(ref line, out name))
-            return "a name has no closing double quote";
+            return "the name has no closing double quote";
         if (!quoted)
         {
             var end = line.IndexOfAnyExcept(NameChars);
@@ -209,7 +209,8 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
             line = line[second..].TrimStart(Blanks);
         }
         if (line.IsEmpty || line[0] != '=')
-            return $"expected name = value; a name that has more than letters, digits and {NameMarks} must be in double quotes";
-        return name.Length == 0 ? "a name is missing before the =" : null;
+            return
+                $"expected name = value; double-quote names with characters other than letters, digits and {NameMarks}";
+        return name.Length == 0 ? "missing name before =" : null;
     }
 }

@@ -47,16 +47,16 @@ internal static class PairReader
         var end = rest.IndexOfAny("= \t");
         key = (end < 0 ? rest : rest[..end]).ToString();
         if (key is ['"' or '\'', ..])
-            return "leave out the quotes around the pairs";
+            return "remove the quotes around the key=value pairs";
         if (key.Contains(NoBreakSpace))
-            return $"put a blank between the pairs, not {Name(NoBreakSpace)}";
+            return $"separate the pairs with a space, not {Name(NoBreakSpace)}";
         if (key.Length == 0)
-            return "a key is missing before an =";
+            return "missing key before =";
         rest = end < 0 ? [] : rest[end..].TrimStart(" \t");
         if (rest.IsEmpty || rest[0] != '=')
         {
             // The word may be the second half of an unquoted password, so it is not shown.
-            return "expected key=value pairs; put values with blanks in single quotes";
+            return "expected key=value pairs; put values with spaces in single quotes";
         }
         rest = rest[1..].TrimStart(" \t");
         return null;
@@ -91,9 +91,9 @@ internal static class PairReader
             return $"the value of {key} has no closing single quote";
         // The pairs are not shown, because they may contain a password.
         if (!isQuoted && key is "host" or "port" or "dbname" or "user" && WrongSeparator(value) is { } separator)
-            return $"put a blank between the pairs, not {separator}";
+            return $"separate the pairs with a space, not {separator}";
         return value.Length > 0 ? null
-            : isQuoted ? $"{key} has an empty value; leave it out instead"
-            : $"{key} has no value; leave it out instead";
+            : isQuoted ? $"{key} has an empty value; omit the key instead"
+            : $"{key} has no value; omit the key instead";
     }
 }

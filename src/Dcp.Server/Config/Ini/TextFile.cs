@@ -13,7 +13,7 @@ internal static class TextFile
     public const int LongestUserList = 64 << 20;
 
     /// <summary>The problem of a single line, not of the file.</summary>
-    public const string NotUtf8 = "this line is left out: it has bytes that are not UTF-8";
+    public const string NotUtf8 = "line ignored: invalid UTF-8";
 
     /// <summary>Time limit for the writer of a pipe.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(5);
@@ -60,14 +60,14 @@ internal static class TextFile
             bytes = bytes[Encoding.UTF8.Preamble.Length..];
         if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
         {
-            wrong = "this is UTF-16; save it as UTF-8";
+            wrong = "the file is UTF-16; save it as UTF-8";
             return null;
         }
         var zero = bytes.IndexOf((byte)0);
         if (zero >= 0)
         {
             at = new Position(path, LineOf(bytes, zero));
-            wrong = "not a text file: it contains a zero byte";
+            wrong = "not a text file: it contains a NUL byte";
             return null;
         }
         try
@@ -88,7 +88,7 @@ internal static class TextFile
         catch (DecoderFallbackException e)
         {
             at = new Position(path, LineOf(bytes, Math.Clamp(e.Index, 0, bytes.Length)));
-            wrong = "not a text file: bytes that are not UTF-8";
+            wrong = "not a text file: invalid UTF-8";
             return null;
         }
     }
@@ -125,7 +125,8 @@ internal static class TextFile
     // Reads without asking for the length, because pipes and files in /proc have none.
     private static byte[]? ReadAtMost(string path, int limit)
     {
-        using var stream = ReadFile.Open(path, s_longestWait) ?? throw new IOException("nobody writes to this pipe");
+        using var stream = ReadFile.Open(path, s_longestWait) ?? throw new IOException(
+            "no process is writing to this pipe");
         if (stream.CanSeek && stream.Length > limit)
             return null;
         using MemoryStream content = new();

@@ -22,14 +22,14 @@ internal static class WordReader
             rest = end < 0 ? [] : rest[end..];
             if (key.Length == 0)
             {
-                wrong = "a word is missing before an =";
+                wrong = "missing key before =";
                 return null;
             }
 
             var value = "";
             if (rest is ['=', ..] && !ReadValue(ref rest, out value))
             {
-                wrong = $"the value of {key} is missing, or has no closing single quote";
+                wrong = $"the value of {key} is missing or has no closing single quote";
                 return null;
             }
 

@@ -13,7 +13,7 @@ internal static class CommandWords
     /// Characters of a user's name that may become part of a command. A client chooses its name, and the program may
     /// pass the words to a shell.
     /// </summary>
-    internal const string AllowedInUser = "letters of ASCII, digits, _, -, . and @, of which the first may not be -";
+    internal const string AllowedInUser = "ASCII letters, digits, _, -, . and @, with no leading -";
 
     /// <summary>Null: there is no word, a quote is not closed, or a mark is unknown.</summary>
     internal static List<string>? Split(string text)

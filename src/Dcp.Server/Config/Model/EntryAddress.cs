@@ -76,8 +76,8 @@ public sealed class EntryAddress
             if (!_entries.TryAdd(database, owner.Name) && _entries[database] is var first && first != database)
                 problems.Warning(
                     owner.At,
-                    $"database \"{owner.Name}\": clients that ask for \"{database}\" at {Address} get \"{first}\", "
-                        + "which comes first"
+                    $"database \"{owner.Name}\": clients that request \"{database}\" on {Address} are routed to "
+                        + $"\"{first}\", which is listed first"
                 );
         }
     }

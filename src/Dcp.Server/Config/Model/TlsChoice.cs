@@ -133,7 +133,7 @@ internal static class TlsChoice
     {
         var suites = SystemCiphers.Expand(text);
         if (suites is null)
-            problems.Add($"failed to set ciphers: \"{text}\" stands for no suite of the system's OpenSSL");
+            problems.Add($"failed to set ciphers: \"{text}\" matches no cipher suite in the system's OpenSSL");
         return suites;
     }
 
@@ -147,7 +147,7 @@ internal static class TlsChoice
             if (s_byName.TryGetValue(name, out var suite))
                 suites.Add(suite);
             else
-                problems.Add($"{refusal}: \"{name}\" names no suite");
+                problems.Add($"{refusal}: \"{name}\" is not a known cipher suite");
         }
 
         return suites;

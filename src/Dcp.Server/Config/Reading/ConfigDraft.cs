@@ -133,7 +133,7 @@ internal sealed class ConfigDraft
         else
             Pooler = changed;
         if (_settings.TryGetValue(setting.Name, out var before))
-            Problems.Note(entry.At, $"{setting.Name} was set before at {before}; this later value wins");
+            Problems.Note(entry.At, $"{setting.Name} is already set at {before}; the last value applies");
         _settings[setting.Name] = entry.At;
     }
 
@@ -141,7 +141,7 @@ internal sealed class ConfigDraft
     {
         if (entry.Name == DcpConfig.ConsoleDatabase)
         {
-            Problems.Error(entry.At, $"the database name \"{entry.Name}\" is reserved for the console");
+            Problems.Error(entry.At, $"the database name \"{entry.Name}\" is reserved for the admin console");
             return;
         }
         DatabaseConfig begun = new() { Name = entry.Name, At = entry.At };
@@ -159,18 +159,20 @@ internal sealed class ConfigDraft
         if (database.Ports.Count > 1 && database.Ports.Count != hosts)
             Problems.Error(
                 entry.At,
-                $"database \"{entry.Name}\": {database.Ports.Count} ports for {hosts} hosts; give one port, or one for each host"
+                $"database \"{entry.Name}\": {database.Ports.Count} ports for {hosts} hosts; specify one port, or one "
+                    + "per host"
             );
         else
             Put(_databases, entry.Name, database, d => d.At, $"database \"{entry.Name}\"");
         foreach (var host in HostsKind.Split(database.Host ?? ""))
         {
             if (HostsKind.PortIn(host) is { } port)
-                Problems.Fault(entry.At, $"\"{entry.Name}\": host has a port in it: write it as port={port}");
+                Problems.Fault(entry.At, $"\"{entry.Name}\": host must not include a port; use port={port}");
             else if (host.Contains("://", StringComparison.Ordinal))
                 Problems.Fault(
                     entry.At,
-                    $"\"{entry.Name}\": host takes a name or an address, not a web address: write host=... port=... dbname=..."
+                    $"\"{entry.Name}\": host must be a host name or an address, not a URL; use host=... port=... "
+                        + "dbname=..."
                 );
         }
     }
@@ -179,7 +181,7 @@ internal sealed class ConfigDraft
     {
         if (!IntegerKind.TryParseC(entry.Name, out var id) || id is < 1 or > PeerConfig.LargestId)
         {
-            Problems.Error(entry.At, $"a peer is named by its id, 1 to {PeerConfig.LargestId}");
+            Problems.Error(entry.At, $"a peer's name must be its ID, from 1 to {PeerConfig.LargestId}");
             return;
         }
         if (ReadPairs(entry, new PeerConfig { Id = id, At = entry.At }, PeerKeys.All) is not { } peer)
@@ -200,7 +202,7 @@ internal sealed class ConfigDraft
         where TName : notnull
     {
         if (models.TryGetValue(name, out var before))
-            Problems.Note(at(model), $"{what} was defined before at {at(before)}; this later entry wins");
+            Problems.Note(at(model), $"{what} is already defined at {at(before)}; the last entry applies");
         models[name] = model;
     }
 
@@ -217,7 +219,7 @@ internal sealed class ConfigDraft
             if (value is ['"', _, .., '"'] && !entry.Value.Contains($"'{value}'", StringComparison.Ordinal))
                 Problems.Warning(
                     entry.At,
-                    $"\"{entry.Name}\": the double quotes are part of the {written}: only single quotes count here"
+                    $"\"{entry.Name}\": the double quotes become part of the {written}; use single quotes instead"
                 );
             var key = keys.FirstOrDefault(k => written == k.Name || written == k.Alias);
             if (key?.Apply(model, value) is { } changed)

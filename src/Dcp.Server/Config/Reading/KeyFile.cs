@@ -15,7 +15,8 @@ internal static class KeyFile
         var mode = File.GetUnixFileMode(file);
         return (mode & ~MostOpen) == 0
             ? null
-            : $"{file}: the private key has mode 0{Convert.ToString((int)mode, 8)}; only its owner may write it, and only owner and group may read it (0600 or 0640)";
+            : $"{file}: the private key has mode 0{Convert.ToString((int)mode, 8)}, which is too permissive; "
+                + "use 0600 or 0640";
     }
 
     /// <summary>Warns if others can read a key that all users share. It is used anyway, as in PgBouncer.</summary>

@@ -8,7 +8,7 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal static class PlainValue
 {
-    internal const string CommentText = "a comment must stand on a line of its own";
+    internal const string CommentText = "a comment must be on its own line";
 
     /// <summary>Words that begin a comment in some language.</summary>
     private static readonly string[] s_marks = [";", "#", "//", "--"];
@@ -30,7 +30,7 @@ internal static class PlainValue
 
         if (value is [('"' or '\'') and var quote, .., var last] && quote == last && value.Count(quote) == 2)
         {
-            problems.Fault(entry.At, $"{entry.Name}: leave out the quotes around the value");
+            problems.Fault(entry.At, $"{entry.Name}: remove the quotes around the value");
             value = value[1..^1];
         }
 

@@ -40,7 +40,7 @@ internal sealed class SectionDraft<TModel>(
         if (!_written.TryAdd(key.Name, entry.At) && key.Name != repeated)
             problems.Note(
                 entry.At,
-                $"{title}: {key.Name} was set before at {_written[key.Name]}; this later value wins"
+                $"{title}: {key.Name} is already set at {_written[key.Name]}; the last value applies"
             );
     }
 }

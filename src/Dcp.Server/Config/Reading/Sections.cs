@@ -15,7 +15,7 @@ internal static class Sections
 
     private static readonly string[] Known = [Pooler, Databases, Users, Peers, Cluster, Web, Metrics];
     private static readonly string Allowed =
-        $"allowed are {string.Join(", ", Known.Select(name => $"[{name}]"))} and [frontend NAME]";
+        $"valid sections are {string.Join(", ", Known.Select(name => $"[{name}]"))} and [frontend NAME]";
 
     /// <summary>
     /// The section has named items: <c>node ha1 = …</c>, <c>server pgb1 = …</c>, <c>user anna = …</c>.
@@ -37,7 +37,8 @@ internal static class Sections
                 FrontendName(name).All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':')
                 && FrontendName(name).Length is > 0 and <= 64
                 ? null
-                : $"section [{shown}]: a frontend has a name of up to 64 letters, digits and _-.:, as in [frontend pgsql_in]";
+                : $"section [{shown}]: a frontend needs a name of up to 64 letters, digits and _-.:, "
+                    + "as in [frontend pgsql_in]";
         return $"unknown section [{shown}]{Closest.Suggestion(name, Known)}; {Allowed}";
     }
 }

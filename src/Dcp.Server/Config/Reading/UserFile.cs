@@ -5,7 +5,7 @@ internal static class UserFile
 {
     /// <summary>The characters that a user's name may have to be part of a file's name.</summary>
     internal const string Allowed =
-        "letters of ASCII, digits, _, - and ., of which the first may not be - or ., 63 at most";
+        "up to 63 ASCII letters, digits, _, - and ., with no leading - or .";
 
     private const string Mark = "%u";
 

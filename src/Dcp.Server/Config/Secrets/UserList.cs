@@ -100,11 +100,12 @@ public sealed class UserList
         if (secret.LooksBroken)
             problems.Warning(
                 at,
-                $"the secret of user \"{user}\" starts like a SCRAM secret but is not one ({ScramForm}); it counts as plain"
+                $"the password of user \"{user}\" is not a valid SCRAM secret ({ScramForm}) and is treated as plain "
+                    + "text"
             );
         if (!secrets.TryAdd(user, secret))
         {
-            problems.Note(at, $"user \"{user}\" was listed before; this later line wins");
+            problems.Note(at, $"user \"{user}\" is already listed; the last line applies");
             secrets[user] = secret;
         }
     }
@@ -114,21 +115,21 @@ public sealed class UserList
         user = "";
         secret = new Secret("");
         if (line[0] != '"')
-            return "a line must be \"user\" \"secret\", both in double quotes; comments start with ;";
+            return "expected \"user\" \"password\", both in double quotes; comments start with ;";
         if (!QuotedText.TryRead(ref line, out user))
             return "the user name has no closing double quote";
         var next = line.IndexOf('"');
         if (next < 0)
-            return $"user \"{user}\" has no secret: a second field in double quotes must follow (\"\" for none)";
+            return $"user \"{user}\" has no password: add a second field in double quotes (\"\" for none)";
         line = line[next..];
         if (!QuotedText.TryRead(ref line, out var text))
-            return $"the secret of user \"{user}\" has no closing double quote";
+            return $"the password of user \"{user}\" has no closing double quote";
         if (user.Length == 0)
             return "the user name is empty";
         if (Encoding.UTF8.GetByteCount(user) > LongestName)
             return $"the user name is longer than {LongestName} bytes";
         if (Encoding.UTF8.GetByteCount(text) > LongestSecret)
-            return $"the secret of user \"{user}\" is longer than {LongestSecret} bytes";
+            return $"the password of user \"{user}\" is longer than {LongestSecret} bytes";
         secret = new Secret(text);
         return null;
     }

@@ -57,7 +57,7 @@ internal static class BitnamiVariables
             else
                 entries.Problems.Error(
                     new Position(Password, 0),
-                    "this variable is missing: set it, or its _FILE form"
+                    "this variable is required: set it or its _FILE variant"
                 );
         }
     }
@@ -77,7 +77,7 @@ internal static class BitnamiVariables
         {
             entries.Problems.Error(
                 new Position(Database, 0),
-                "this takes a database's name; a URL belongs in DATABASE_URL"
+                "expected a database name; put a URL in DATABASE_URL"
             );
             return;
         }

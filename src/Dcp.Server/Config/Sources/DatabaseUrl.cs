@@ -7,7 +7,7 @@ internal sealed class DatabaseUrl
 {
     internal const string Form = "postgresql://USER:PASSWORD@HOST:PORT/DATABASE";
 
-    private const string Encode = "in a password, write / as %2F, ? as %3F, @ as %40 and % as %25";
+    private const string Encode = "in a password, encode / as %2F, ? as %3F, @ as %40 and % as %25";
 
     private readonly OrderedDictionary<string, string> _keys = new(StringComparer.Ordinal);
 
@@ -24,7 +24,7 @@ internal sealed class DatabaseUrl
         DatabaseUrl url = new();
         if (url.Read(text.Value.Trim()) is not { } wrong)
             return url;
-        problems.Error(text.At, $"{wrong}; the form is {Form}");
+        problems.Error(text.At, $"{wrong}; expected {Form}");
         return null;
     }
 
@@ -35,7 +35,7 @@ internal sealed class DatabaseUrl
             text.Split("://", 2) is not [var scheme, var rest]
             || scheme.Split('+')[0] is not ("postgresql" or "postgres")
         )
-            return "this is not a URL of PostgreSQL";
+            return "not a PostgreSQL URL";
         var (place, query) = Cut(rest, '?');
         var (authority, path) = Cut(place, '/');
         var at = authority.LastIndexOf('@');
@@ -53,14 +53,14 @@ internal sealed class DatabaseUrl
         foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsOfName))
-                return $"the URL's parameters are not NAME=VALUE: {Encode}";
+                return $"the URL's parameters must be NAME=VALUE pairs: {Encode}";
             Put(key, value);
         }
 
         if (this["port"]?.Split(',').All(port => ushort.TryParse(port, out var number) && number > 0) == false)
             return $"the URL's port is not a number from 1 to 65535: {Encode}";
         if (_keys.Values.Any(value => value.Any(char.IsControl)))
-            return "the URL has a control character";
+            return "the URL contains a control character";
         return this["host"] is null ? "the URL has no host (for a Unix socket, add ?host=/run/postgresql)" : null;
 
         static bool IsOfName(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.';

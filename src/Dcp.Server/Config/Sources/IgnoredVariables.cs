@@ -32,7 +32,7 @@ internal static class IgnoredVariables
 
         var scripts = entries.Variables.Root + Scripts;
         if (Directory.Exists(scripts))
-            entries.Problems.Warning(new Position(scripts, 0), "dcp runs no scripts at its start");
+            entries.Problems.Warning(new Position(scripts, 0), "dcp does not run init scripts");
     }
 
     /// <summary>Null if the variable has nothing to do with a pooler.</summary>
@@ -47,14 +47,14 @@ internal static class IgnoredVariables
         {
             "PGBOUNCER_EXTRA_FLAGS" => "for --verbose, set DCP_VERBOSE=1",
             "PGBOUNCER_INIT_SLEEP_TIME" or "PGBOUNCER_INIT_MAX_RETRIES" =>
-                "dcp starts at once, and connects to the database when a client needs it",
+                "dcp starts immediately and connects to the database when a client needs it",
             "PGBOUNCER_DAEMON_USER" or "PGBOUNCER_DAEMON_GROUP" => "dcp runs as the container's user",
-            "PGBOUNCER_FORCE_INITSCRIPTS" => "dcp runs no scripts at its start",
+            "PGBOUNCER_FORCE_INITSCRIPTS" => "dcp does not run init scripts",
             "PGBOUNCER_FAIL_ON_INVALID_DSN_FILE" => "a file that cannot be read is always an error",
             _ when setting is not null => $"to set {setting.Name}, use {OwnVariables.NameOf(setting.Name)}",
             _ when !isTheirs => null,
             _ when file is not null => $"the configuration is in {file}",
-            _ => "'dcp help containers' lists the variables that count together",
+            _ => "'dcp help containers' lists the variables that can be combined",
         };
     }
 }

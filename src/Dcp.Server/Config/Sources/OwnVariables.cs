@@ -136,8 +136,8 @@ internal static class OwnVariables
             entries.Problems.Warning(
                 new Position(name, 0),
                 VariableEntries.WithoutFileEnding(name) == Password ? $"this variable has no effect without {Url}"
-                    : closest is null ? "dcp has no such variable: 'dcp help environment' lists them"
-                    : $"dcp has no such variable; did you mean {NameOf(closest)}?"
+                    : closest is null ? "unknown variable; see 'dcp help environment'"
+                    : $"unknown variable; did you mean {NameOf(closest)}?"
             );
         }
 

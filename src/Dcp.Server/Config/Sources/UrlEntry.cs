@@ -43,7 +43,7 @@ internal static class UrlEntry
     private static string? Conflict(DatabaseUrl url, DatabaseUrl other)
     {
         if (NameOf(url) == NameOf(other))
-            return $"two URLs lead to a database \"{NameOf(url)}\": give them different names in DCP_DATABASES";
+            return $"two URLs use the database name \"{NameOf(url)}\": give them different names in DCP_DATABASES";
         if (url["user"] == other["user"] && url["password"] != other["password"])
             return "two URLs have different passwords for one user: use user= and password= in DCP_DATABASES";
         return s_settings.Keys.FirstOrDefault(key => url[key] != other[key]) is { } parameter
@@ -63,7 +63,7 @@ internal static class UrlEntry
             else if (DatabaseKeys.All.Any(known => known.Name == key))
                 keys.Add((key, value));
             else
-                entries.Problems.Warning(at, $"the URL's parameter {SettingsTable.Shorten(key)} is ignored");
+                entries.Problems.Warning(at, $"URL parameter {SettingsTable.Shorten(key)} is ignored");
         }
 
         entries.AddDatabase(NameOf(url), at, keys);
@@ -75,6 +75,6 @@ internal static class UrlEntry
         if (url["sslmode"] is null)
             entries.Set("server_tls_sslmode", new("verify-full", at));
         else if (url["sslmode"] != "verify-full")
-            entries.Problems.Error(at, "sslrootcert=system needs sslmode=verify-full");
+            entries.Problems.Error(at, "sslrootcert=system requires sslmode=verify-full");
     }
 }

@@ -101,14 +101,15 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             return value is null ? null : new Variable(value, new Position(name, 0));
         if (value is { Length: > 0 })
         {
-            problems.Error(at, $"{name} is set too: set only one of them");
+            problems.Error(at, $"{name} is also set: set only one of them");
             return null;
         }
 
         if (TextFile.Read(path, TextFile.LongestUserList, out _, out var wrong) is not { } text)
         {
             // A value that is no whole path may be the secret itself, in the wrong variable.
-            problems.Error(at, Path.IsPathRooted(path) ? $"{path}: {wrong}" : "cannot read the file that it names");
+            problems.Error(at, Path.IsPathRooted(path) ? $"{path}: {wrong}" :
+                "cannot read the file named by this variable");
             return null;
         }
 

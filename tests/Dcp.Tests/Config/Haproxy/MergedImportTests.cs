@@ -128,8 +128,8 @@ public sealed class MergedImportTests : IDisposable
         Assert.Equal("any_ro", config.Addresses[new BindAddress("*", 5001)].Find("any"));
         var reads = config.FindDatabase("any_ro")!;
         Assert.Equal(("any", SessionAttrs.Standby), (reads.DbName, reads.SessionAttrs));
-        Assert.Contains("15: left out: maxconn", said);
-        Assert.Contains("; haproxy.cfg:15: warning: left out: maxconn (", text, StringComparison.Ordinal);
+        Assert.Contains("15: not imported: maxconn", said);
+        Assert.Contains("; haproxy.cfg:15: warning: not imported: maxconn (", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -170,8 +170,8 @@ public sealed class MergedImportTests : IDisposable
             Patroni.Replace("PORT", "5001", StringComparison.Ordinal)
         );
 
-        Assert.Contains("22: left out: bind *:5001", said);
-        Assert.Contains("6: lines for the database app in auth_hba_file have to name app_ro too", said);
+        Assert.Contains("22: not imported: bind *:5001", said);
+        Assert.Contains("6: auth_hba_file rules for database app must also list app_ro", said);
     }
 
     [Theory]
@@ -197,7 +197,7 @@ public sealed class MergedImportTests : IDisposable
         );
         Assert.Equal(
             stays,
-            said.Any(text => text.StartsWith("15: primary stays a frontend", StringComparison.Ordinal))
+            said.Any(text => text.StartsWith("15: primary remains a frontend", StringComparison.Ordinal))
         );
     }
 
@@ -215,7 +215,7 @@ public sealed class MergedImportTests : IDisposable
     }
 
     [Theory]
-    [InlineData("[databases]\na = host=x\n", "nonsense", "this is no haproxy.cfg")]
+    [InlineData("[databases]\na = host=x\n", "nonsense", "not a HAProxy configuration")]
     [InlineData("[nonsense]\n", Patroni, "unknown section [nonsense]")]
     public void A_file_that_cannot_be_read_is_an_error(string pooler, string haproxy, string error)
     {

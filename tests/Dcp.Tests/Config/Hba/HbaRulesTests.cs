@@ -82,31 +82,31 @@ public sealed class HbaRulesTests
         );
 
     [Theory]
-    [InlineData("nothost all all all md5", "\"nothost\" is not local, host, hostssl or hostnossl")]
-    [InlineData("host", "a database is missing")]
-    [InlineData("host all", "a user is missing")]
-    [InlineData("host all all", "an address is missing")]
-    [InlineData("host all all 10.0.0.0/8", "the method is missing")]
-    [InlineData("host all all 10.0.0.0/8 oauth", "dcp does not support PostgreSQL's method \"oauth\"")]
-    [InlineData("host all all 10.0.0.0/8 magic", "the method \"magic\" does not exist")]
-    [InlineData("host all all 10.0.0.0/33 md5", "is not an address")]
-    [InlineData("host all all example.com md5", "names of hosts are not looked up")]
-    [InlineData("host all all 10.0.0.0 md5", "needs the bits of its network")]
+    [InlineData("nothost all all all md5", "invalid connection type \"nothost\"; expected local, host, hostssl or hostnossl")]
+    [InlineData("host", "missing database")]
+    [InlineData("host all", "missing user")]
+    [InlineData("host all all", "missing address")]
+    [InlineData("host all all 10.0.0.0/8", "missing authentication method")]
+    [InlineData("host all all 10.0.0.0/8 oauth", "dcp does not support the authentication method \"oauth\"")]
+    [InlineData("host all all 10.0.0.0/8 magic", "invalid authentication method \"magic\"")]
+    [InlineData("host all all 10.0.0.0/33 md5", "is not an IP address")]
+    [InlineData("host all all example.com md5", "host names are not supported")]
+    [InlineData("host all all 10.0.0.0 md5", "requires a CIDR prefix length")]
     [InlineData(
         "host all +staff all md5",
-        "+staff: which roles a user is a member of only the database knows, and it is not asked"
+        "+staff: matching by role membership is not supported"
     )]
-    [InlineData("host all /a( all md5", "is no regular expression that can be used")]
-    [InlineData("host /(a)\\1 all all md5", "is no regular expression that can be used")]
-    [InlineData("host @missing all all md5", "the file missing cannot be read")]
-    [InlineData("host all all all peer", "peer is for Unix sockets (local) only")]
-    [InlineData("local all all cert", "cert needs an encrypted connection")]
-    [InlineData("local all all gss", "gss is not for Unix sockets (local)")]
-    [InlineData("host all all all gss include_realm=maybe", "\"include_realm=maybe\" is no option of this method")]
-    [InlineData("host all all all md5 krb_realm=X", "\"krb_realm=X\" is no option of this method")]
+    [InlineData("host all /a( all md5", "invalid regular expression")]
+    [InlineData("host /(a)\\1 all all md5", "invalid regular expression")]
+    [InlineData("host @missing all all md5", "cannot read file missing")]
+    [InlineData("host all all all peer", "peer authentication is only supported on local sockets")]
+    [InlineData("local all all cert", "cert authentication requires a TLS connection")]
+    [InlineData("local all all gss", "gss authentication is not supported on local sockets")]
+    [InlineData("host all all all gss include_realm=maybe", "invalid option \"include_realm=maybe\" for this authentication method")]
+    [InlineData("host all all all md5 krb_realm=X", "invalid option \"krb_realm=X\" for this authentication method")]
     [InlineData("host all all all gss map=nowhere", "auth_ident_file has no map \"nowhere\"")]
     [InlineData("local all all peer map=nowhere", "auth_ident_file has no map \"nowhere\"")]
-    [InlineData("host all all all md5 speed=high", "\"speed=high\" is no option of this method")]
+    [InlineData("host all all all md5 speed=high", "invalid option \"speed=high\" for this authentication method")]
     [InlineData("host all \"all all md5", "a quote is not closed")]
     public void A_bad_line_is_reported_and_left_out(string line, string expected)
     {
@@ -151,7 +151,7 @@ public sealed class HbaRulesTests
         var rules = Rules("host all all 192.168.1.1/0 md5", out var problems);
 
         Assert.Equal(1, rules.Count);
-        Assert.Contains("outside of its mask", Assert.Single(problems).Text, StringComparison.Ordinal);
+        Assert.Contains("outside its mask", Assert.Single(problems).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -193,19 +193,19 @@ public sealed class HbaRulesTests
         "host all anna all md5\ninclude gone\nhost all all all trust",
         "anna",
         HbaMethod.Md5,
-        "include gone: gone cannot be read, and so no line from here on lets anybody in"
+        "include gone: gone cannot be read; all following rules are ignored"
     )]
     [InlineData(
         "include gone\nhost all all all trust",
         "anna",
         null,
-        "include gone: gone cannot be read, and so no line from here on lets anybody in"
+        "include gone: gone cannot be read; all following rules are ignored"
     )]
     [InlineData(
         "include loop\nhost all all all trust",
         "anna",
         null,
-        "include loop: files include each other, and so no line from here on lets anybody in"
+        "include loop: circular or too deeply nested includes; all following rules are ignored"
     )]
     [InlineData("hostgssenc all all all trust\nhostnogssenc all all all md5", "anna", HbaMethod.Md5, "")]
     public void Included_files_stand_where_they_are_named(string text, string user, object? method, string problem)

@@ -133,12 +133,12 @@ public sealed class ImageVariablesTests : IDisposable
         "PGBOUNCER_EXTRA_FLAGS=--verbose",
         "warning: this variable is ignored: for --verbose, set DCP_VERBOSE=1"
     )]
-    [InlineData("PGBOUNCER_INIT_SLEEP_TIME=5", "warning: this variable is ignored: dcp starts at once")]
+    [InlineData("PGBOUNCER_INIT_SLEEP_TIME=5", "warning: this variable is ignored: dcp starts immediately")]
     [InlineData("POOL_MODE=transaction", "warning: this variable is ignored: to set pool_mode, use DCP_POOL_MODE")]
     [InlineData("PGBOUNCER_USER=app", "warning: this variable is ignored: 'dcp help containers'")]
     [InlineData(Url, "warning: this variable is ignored: 'dcp help containers'")]
     [InlineData("PGBOUNCER_PKT_BUF=8192", "warning: pkt_buf is accepted but has no effect")]
-    [InlineData("PGBOUNCER_DATABASE=postgresql://app:secret@db/shop", "error: this takes a database's name")]
+    [InlineData("PGBOUNCER_DATABASE=postgresql://app:secret@db/shop", "error: expected a database name")]
     public void A_variable_that_has_no_effect_is_reported(string variable, string expected)
     {
         var problem = Assert.Single(
@@ -152,7 +152,7 @@ public sealed class ImageVariablesTests : IDisposable
     [Fact]
     public void Bitnamis_password_is_required() =>
         Assert.Equal(
-            ["POSTGRESQL_PASSWORD: error: this variable is missing: set it, or its _FILE form"],
+            ["POSTGRESQL_PASSWORD: error: this variable is required: set it or its _FILE variant"],
             Given.Load(null, With("POSTGRESQL_HOST=db")).Problems
         );
 

@@ -50,17 +50,17 @@ public sealed class OwnVariablesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("mysql://app:hunter2@db/shop", "not a URL of PostgreSQL")]
-    [InlineData("host=db password=hunter2", "not a URL of PostgreSQL")]
-    [InlineData("postgresql://app:hunter2/x@db/shop", "write / as %2F")]
-    [InlineData("postgresql://app:x@hunter2/y@db/shop", "write / as %2F")]
+    [InlineData("mysql://app:hunter2@db/shop", "not a PostgreSQL URL")]
+    [InlineData("host=db password=hunter2", "not a PostgreSQL URL")]
+    [InlineData("postgresql://app:hunter2/x@db/shop", "encode / as %2F")]
+    [InlineData("postgresql://app:x@hunter2/y@db/shop", "encode / as %2F")]
     [InlineData("postgresql://app:12?hunter2=x@db/shop", "? as %3F")]
     [InlineData("postgresql://app:hunter2/shop", "port is not a number")]
     [InlineData("postgresql://app:hunter2@/shop", "has no host")]
     [InlineData("postgresql://app:hunter2%00@db/shop", "control character")]
     [InlineData("postgresql://app:x@db/shop?hunter2", "NAME=VALUE")]
-    [InlineData("postgresql://app:hunter2@db/shop?sslmode=on", "it takes disable")]
-    [InlineData("postgresql://app:hunter2@db/shop?sslmode=require&sslrootcert=system", "needs sslmode=verify-full")]
+    [InlineData("postgresql://app:hunter2@db/shop?sslmode=on", "expected disable")]
+    [InlineData("postgresql://app:hunter2@db/shop?sslmode=require&sslrootcert=system", "requires sslmode=verify-full")]
     public void A_bad_URL_is_refused_without_showing_the_password(string url, string expected)
     {
         var (config, problems) = Load($"DATABASE_URL={url}");
@@ -76,14 +76,14 @@ public sealed class OwnVariablesTests : IDisposable
     {
         var (config, problems) = Load($"{Url}?sslrootcert=system&pool_size=7&schema=public");
 
-        Assert.Equal(["DATABASE_URL: warning: the URL's parameter schema is ignored"], problems);
+        Assert.Equal(["DATABASE_URL: warning: URL parameter schema is ignored"], problems);
         Assert.Equal(SslMode.VerifyFull, config!.Pooler.ServerTlsSslMode);
         Assert.Equal(7, config.SettingsOf(config.Databases["shop"]).PoolSize);
     }
 
     [Theory]
     [InlineData("postgresql://b:y@two/b", "two URLs differ in sslmode")]
-    [InlineData("postgresql://b:y@two/a?sslmode=require", "two URLs lead to a database \"a\"")]
+    [InlineData("postgresql://b:y@two/a?sslmode=require", "two URLs use the database name \"a\"")]
     [InlineData("postgresql://a:y@two/b?sslmode=require", "different passwords")]
     public void A_second_URL_cannot_silently_change_the_first(string second, string expected) =>
         Assert.Contains(
@@ -132,12 +132,12 @@ public sealed class OwnVariablesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("DCP_POOL_MODE=fast", "DCP_POOL_MODE: error: pool_mode = \"fast\" is not allowed")]
-    [InlineData("DCP_POOLMODE=session", "DCP_POOLMODE: warning: dcp has no such variable; did you mean DCP_POOL_MODE?")]
+    [InlineData("DCP_POOL_MODE=fast", "DCP_POOL_MODE: error: invalid value \"fast\" for pool_mode")]
+    [InlineData("DCP_POOLMODE=session", "DCP_POOLMODE: warning: unknown variable; did you mean DCP_POOL_MODE?")]
     [InlineData("DCP_DATABASES=a = host=x\nb = hots=y", "DCP_DATABASES:2: error: \"b\": unknown key \"hots\"")]
     [InlineData("DCP_USERLIST_FILE=/nowhere", "DCP_USERLIST_FILE: error: /nowhere: no such file")]
-    [InlineData("DCP_USERLIST_FILE=hunter2", "DCP_USERLIST_FILE: error: cannot read the file that it names")]
-    [InlineData("DATABASE_URL_FILE=/nowhere", "DATABASE_URL_FILE: error: DATABASE_URL is set too")]
+    [InlineData("DCP_USERLIST_FILE=hunter2", "DCP_USERLIST_FILE: error: cannot read the file named by this variable")]
+    [InlineData("DATABASE_URL_FILE=/nowhere", "DATABASE_URL_FILE: error: DATABASE_URL is also set")]
     [InlineData("DCP_DATABASE_URL=postgresql://db/shop", "environment: error: no user can log in")]
     public void A_mistake_names_its_variable(string variable, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Load(Url, variable).Problems), StringComparison.Ordinal);

@@ -35,7 +35,8 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
                 )
                     problems.Error(
                         entry.At,
-                        $"[metrics]: header {SettingsTable.Shorten(name)} cannot be sent: its name or value is not allowed in HTTP, or it is one that is always set"
+                        $"[metrics]: header {SettingsTable.Shorten(name)} cannot be sent: it is reserved, or its name "
+                            + "or value is not valid in HTTP"
                     );
                 else
                     _headers[name] = entry.Value;
@@ -54,12 +55,12 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
         if (!_settings.Has(MetricsKeys.Endpoint) && !_settings.Has(MetricsKeys.TracesEndpoint))
             problems.Error(
                 at,
-                "[metrics] has no otlp_endpoint: it says where metrics are sent to, as in otlp_endpoint = http://127.0.0.1:4318"
+                "[metrics] requires otlp_endpoint, such as otlp_endpoint = http://127.0.0.1:4318"
             );
         if (_headers.Count > 0)
         {
             foreach (var open in Unencrypted().Distinct())
-                problems.Warning(at, $"[metrics]: headers are sent to {open} unencrypted; take https");
+                problems.Warning(at, $"[metrics]: headers are sent to {open} unencrypted; use https");
         }
 
         return _settings.Model with

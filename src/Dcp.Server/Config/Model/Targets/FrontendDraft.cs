@@ -32,7 +32,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             if (words.Length == 2)
                 _servers.Add(entry);
             else
-                problems.Error(entry.At, "a server has a name: server NAME = host:port ...");
+                problems.Error(entry.At, "a server needs a name: server NAME = host:port ...");
             return;
         }
 
@@ -57,15 +57,15 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             if (!servers.TryAdd(server.Name, server))
                 problems.Error(
                     entry.At,
-                    $"{What}: server \"{server.Name}\" was defined before at {servers[server.Name].At}"
+                    $"{What}: server \"{server.Name}\" is already defined at {servers[server.Name].At}"
                 );
         }
 
         // An invalid one has already been reported.
         if (!_settings.Has(FrontendKeys.Bind))
-            problems.Error(at, $"{What} has no bind: it says where clients connect, as in bind = *:5433");
+            problems.Error(at, $"{What} has no bind address; add one, such as bind = *:5433");
         if (_servers.Count == 0)
-            problems.Error(at, $"{What} has no server: one is written as server NAME = host:port");
+            problems.Error(at, $"{What} has no server; add one with server NAME = host:port");
         return _settings.Model with { Servers = [.. servers.Values] };
     }
 
@@ -77,7 +77,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
         {
             problems.Error(
                 entry.At,
-                $"{What}: server \"{name}\" begins with where it is: host:port, [IPv6]:port or /path of a Unix socket"
+                $"{What}: server \"{name}\" must start with an address: host:port, [IPv6]:port or a Unix socket path"
             );
             return null;
         }
@@ -114,8 +114,8 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             var hasSecret = pairs!.Exists(pair => Closest.IsOfSecret(pair.Key));
             problems.Error(
                 entry.At,
-                $"{What}: {(key is not null ? key.BadValueText(value)
-                : Closest.UnknownWithList("word", Plain(written), names, hasSecret))}"
+                $"{What}: "
+                    + (key?.BadValueText(value) ?? Closest.UnknownWithList("key", Plain(written), names, hasSecret))
             );
         }
 

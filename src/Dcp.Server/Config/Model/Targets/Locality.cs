@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// </summary>
 public sealed record Locality(string Text)
 {
-    public const string Allowed = "tiers as CockroachDB has them, region=NAME,zone=NAME";
+    public const string Allowed = "locality tiers, such as region=NAME,zone=NAME";
 
     private const int MostTiers = 15;
 

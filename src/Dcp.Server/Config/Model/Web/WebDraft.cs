@@ -35,7 +35,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
     {
         // An invalid one has already been reported.
         if (!_settings.Has(WebKeys.Listen))
-            problems.Error(at, "[web] has no listen: it says where the page is, as in listen = 127.0.0.1:8404");
+            problems.Error(at, "[web] has no listen address; add one, such as listen = 127.0.0.1:8404");
         return _settings.Model with { Users = [.. _users] };
     }
 
@@ -53,7 +53,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
         {
             problems.Error(
                 entry.At,
-                $"[web]: {what} {name} begins with a role, viewer or operator, as in {what} {name} = viewer ..."
+                $"[web]: {what} {name} must start with a role (viewer or operator), as in {what} {name} = viewer ..."
             );
             return;
         }
@@ -63,28 +63,30 @@ internal sealed class WebDraft(Position at, ProblemList problems)
         {
             problems.Fault(
                 entry.At,
-                $"[web]: {what} {name} is left out: {PlainValue.CommentText}. If it is part of the secret, 'dcp secret' makes one without blanks"
+                $"[web]: {what} {name} is ignored: {PlainValue.CommentText}. If the text is part of the password, hash "
+                    + "it with 'dcp secret'"
             );
             return;
         }
 
         var secret = words.Length > 1 ? new Secret(words[1]) : null;
         if (secret?.Text is ['"', _, .., '"'] or ['\'', _, .., '\''])
-            problems.Warning(entry.At, $"[web]: {what} {name}: the quotes are part of the secret");
+            problems.Warning(entry.At, $"[web]: {what} {name}: the quotes become part of the value");
         if (isToken && (secret is null || secret.Text.Length < ShortestToken))
             problems.Error(
                 entry.At,
-                $"[web]: token {name} needs the token itself, of {ShortestToken} characters or more, or {WebToken.HashPrefix} and its SHA-256 in hexadecimal"
+                $"[web]: token {name} requires a token of at least {ShortestToken} characters, or "
+                    + $"{WebToken.HashPrefix} followed by its SHA-256 hash in hexadecimal"
             );
         else if (isToken && !WebToken.IsWellFormed(secret!.Text))
             problems.Error(
                 entry.At,
-                $"[web]: token {name}: after {WebToken.HashPrefix} there must be 64 hexadecimal digits"
+                $"[web]: token {name}: {WebToken.HashPrefix} must be followed by 64 hexadecimal digits"
             );
         else if (secret?.LooksBroken == true)
-            problems.Error(entry.At, $"[web]: {what} {name}: this SCRAM-SHA-256 secret is damaged");
+            problems.Error(entry.At, $"[web]: {what} {name}: malformed SCRAM-SHA-256 secret");
         else if (_users.Find(user => user.Name == name && user.IsToken == isToken) is { } before)
-            problems.Error(entry.At, $"[web]: {what} {name} was defined before at {before.At}");
+            problems.Error(entry.At, $"[web]: {what} {name} is already defined at {before.At}");
         else
             _users.Add(new WebUser(name, given, secret, isToken, entry.At));
     }
