@@ -21,8 +21,8 @@ internal sealed class ExpensiveState(IPoolerControl control)
 
     private const double LargeShare = 0.25;
 
-    private const string LocalAdvice = "Use SET LOCAL or set_config(..., true) for settings of one transaction.";
-    private const string HarmlessAdvice = "If a function leaves nothing in the session, add it to harmless_functions.";
+    private const string LocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
+    private const string HarmlessAdvice = "If a function leaves no session state, add it to harmless_functions.";
 
     private readonly Dictionary<Pool, Watch> _watches = [];
     private long? _checkedAt;
@@ -85,7 +85,7 @@ internal sealed class ExpensiveState(IPoolerControl control)
     {
         var log = control.Host.Log;
         var text = Printable.Of(
-            $"{pool.Name()}: session state is expensive: {percent} % of transactions cause a question or a cleaning."
+            $"{pool.Name()}: session state is expensive: {percent} % of transactions cause a state query or a reset."
                 + (top is null ? "" : Explain(top))
         );
         var advice = AdviceFor(top);

@@ -26,7 +26,7 @@ internal sealed class NodeCall(IPoolerControl control, CommandText text, TimeSpa
         {
             if (Reactor.Clock.GetElapsedTime(began) >= limit)
             {
-                Error($"not finished after {limit.TotalSeconds:0} s; it continues there");
+                Error($"timed out after {limit.TotalSeconds:0} s; the operation continues on that node");
                 return false;
             }
 

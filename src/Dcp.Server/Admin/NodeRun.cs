@@ -12,7 +12,7 @@ internal static class NodeRun
     internal static async Task<(bool Ok, string Text)> RunAsync(IPoolerControl control, string command)
     {
         if (CommandParser.Parse(command) is not { } text || CommandTable.FindForNodes(text) is not { } found)
-            return (false, $"this dcp does not know '{command}'");
+            return (false, $"this dcp does not support '{command}'");
         NodeCall call = new(control, text, Limit);
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         call.Reactor.Post(() => _ = RunAsync(call, found, done));

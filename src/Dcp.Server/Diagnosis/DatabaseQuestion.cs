@@ -49,11 +49,11 @@ internal static class DatabaseQuestion
         var onHost = servers.GroupBy(server => server.Member).MaxBy(same => same.Count());
         DatabaseView view = new(onHost?.Key, pool.Reactors[0].Clock.GetTimestamp());
         if (onHost?.Key is not { EndPoint: { } endPoint } host)
-            return view with { Failure = "the pool has no server" };
+            return view with { Failure = "the pool has no server connection" };
         if (onHost.First().IsCockroach)
-            return view with { Failure = "it is CockroachDB" };
+            return view with { Failure = "this is not supported on CockroachDB" };
         if (ReachedLimit(pool) is { } limit)
-            return view with { Failure = $"{limit.Setting} allows no further connection" };
+            return view with { Failure = $"{limit.Setting} has been reached" };
         var (session, refusal) = await CheckSession.OpenAsync(
             new CheckCall(pool.Reactors[0], endPoint, host.Entry.Target, s_question, await AccessAsync(pool, host))
         );

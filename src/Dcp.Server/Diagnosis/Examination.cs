@@ -19,14 +19,14 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
     /// <summary>The queue in a sentence that begins with a space; empty if no client waits.</summary>
     private string Queue =>
         symptoms.IsQueueing && !symptoms.IsStalled
-            ? $" Waiting for a server takes {Percent(symptoms.WaitShare)} of the clients' time, "
-                + $"{Duration(symptoms.MeanWait)} for each transaction."
+            ? $" Clients spend {Percent(symptoms.WaitShare)} of their time waiting for a server connection, "
+                + $"{Duration(symptoms.MeanWait)} per transaction."
         : symptoms.Now.Waiting > 0
-            ? $" {Some(symptoms.Now.Waiting, "client waits", "clients wait")} for a server, the first for "
-                + $"{Duration(symptoms.Time.Span(symptoms.Now.LongestWait))}."
+            ? $" {Some(symptoms.Now.Waiting, "client is", "clients are")} waiting for a server connection, "
+                + $"the oldest for {Duration(symptoms.Time.Span(symptoms.Now.LongestWait))}."
         : "";
 
-    private string Servers => Plural.Of(_now.Servers.Count, "server");
+    private string Servers => Plural.Of(_now.Servers.Count, "server connection");
 
     /// <summary>The pool has room, and logs in to the database.</summary>
     private bool IsOpening => _now.Login > 0 && _now.Login >= _now.InUse;
@@ -51,10 +51,10 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
         var (lost, answered) = (symptoms.GivenUp / symptoms.Seconds, symptoms.Transactions / symptoms.Seconds);
         return new Finding(
             ProblemKind.Overload,
-            $"clients give up: {Figure(lost)} requests a second are abandoned after {Duration(symptoms.Patience)}, "
-                + $"and {Figure(answered)} are answered.{who}",
-            "Retries add to the load: make fewer, with growing pauses."
-                + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " queue_timeout gives clients a quick error.")
+            $"clients are giving up: {Figure(lost)} requests per second are abandoned after "
+                + $"{Duration(symptoms.Patience)}, and {Figure(answered)} complete.{who}",
+            "Retries add to the load, so retry less often and use exponential backoff."
+                + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " Set queue_timeout to fail fast.")
         );
     }
 
@@ -77,7 +77,7 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
             return null;
         var (who, state, remedy) = Describe(waiters.Key, view!);
         var example = waiters.First()!.Statement is { } text ? $", such as {Quoted(text)}" : "";
-        var count = Some(waiters.Count(), "statement waits", "statements wait");
+        var count = Some(waiters.Count(), "statement is waiting", "statements are waiting");
         return new Finding(
             ProblemKind.Lock,
             $"{who} holds a lock{state}. {count} for it{example}.{Queue}",
@@ -92,23 +92,23 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
             return ("a prepared transaction", "", "Find it in pg_prepared_xacts.");
         var session = answer.Backends.GetValueOrDefault(process);
         var last = session?.Statement is { } text
-            ? $", {(session.State == "active" ? "with" : "after")} {Quoted(text)}"
+            ? $", {(session.State == "active" ? "executing" : "after")} {Quoted(text)}"
             : "";
         var client = all.SelectMany(some => some)
             .FirstOrDefault(one => one.Process == process && ReferenceEquals(one.Host, answer.Host));
         if (client is not null)
             return (
                 client.Name,
-                $" and is {(client.Use == ServerUse.Kept ? "idle" : client.State)} for {Duration(client.For)}"
+                $" and has been {(client.Use == ServerUse.Kept ? "idle" : client.State)} for {Duration(client.For)}"
                     + (answer.Of(client)?.Statement is null ? "" : last),
                 $"KILL_CLIENT {client.Id} disconnects it."
             );
         return (
             session is { Application.Length: > 0 }
-                ? $"{session.Application} (process {process} in the database)"
-                : $"process {process} in the database",
-            session?.State is { } word ? $" and is {word} for {Duration(session.For)}{last}" : "",
-            $"pg_terminate_backend({process}) ends it."
+                ? $"{session.Application} (backend PID {process})"
+                : $"backend PID {process}",
+            session?.State is { } word ? $" and has been {word} for {Duration(session.For)}{last}" : "",
+            $"pg_terminate_backend({process}) terminates it."
         );
     }
 
@@ -129,9 +129,9 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
         var hung = Some(hanging, "statement has", "statements have");
         return new Finding(
             ProblemKind.Transaction,
-            $"{oldest.Name} is idle in transaction for {Duration(oldest.For)}{last}."
-                + (idle.Length > 1 ? $" Idle transactions hold {idle.Length} of {_now.InUse} servers." : "")
-                + (hanging > 0 ? $" {hung} hung since, perhaps on its locks." : "")
+            $"{oldest.Name} has been idle in transaction for {Duration(oldest.For)}{last}."
+                + (idle.Length > 1 ? $" Idle transactions hold {idle.Length} of {_now.InUse} connections." : "")
+                + (hanging > 0 ? $" {hung} been stuck since then, possibly on its locks." : "")
                 + Queue,
             $"KILL_CLIENT {oldest.Id} disconnects it. End transactions sooner, or set idle_transaction_timeout."
         );
@@ -145,11 +145,11 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
         var most = keepers.GroupBy(holder => (holder.Application, holder.Pins)).MaxBy(same => same.Count())!;
         var who =
             most.Count() > 1 && most.Key.Application.Length > 0
-                ? $"{most.Key.Application} keeps {most.Count()}"
-                : $"{most.First().Name} keeps one";
+                ? $"{most.Key.Application} holds {most.Count()}"
+                : $"{most.First().Name} holds one";
         return new Finding(
             ProblemKind.Pinned,
-            $"clients keep {keepers.Length} of {Servers} between transactions. {who} ({most.Key.Pins}).{Queue}",
+            $"clients are pinned to {keepers.Length} of {Servers}. {who} ({most.Key.Pins}).{Queue}",
             pool.Settings.PoolMode == PoolMode.Session
                 ? "Set pool_mode = transaction, or raise pool_size to the number of clients."
                 : "Release that state sooner, or set pinned_idle_timeout. SHOW HOLDERS lists the clients."
@@ -163,9 +163,9 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
         view is { TopBlocked: { } statement } && AreHalf(2 * view.Blocked) && view.Blocked >= view.Working
             ? new Finding(
                 ProblemKind.Lock,
-                $"transactions wait for each other's locks: on average {Figure(view.Blocked)} of {Servers}, "
+                $"transactions are waiting for each other's locks: on average {Figure(view.Blocked)} of {Servers}, "
                     + $"most often in {Quoted(statement)}.{Queue}",
-                "A larger pool does not help. Change contended rows last in a transaction, or spread the changes."
+                "A larger pool will not help. Update contended rows last in a transaction, or spread the updates."
             )
             : null;
 
@@ -180,8 +180,8 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
         if ((pool.Size == 0 || _now.Servers.Count < pool.Size) && DatabaseQuestion.ReachedLimit(pool) is { } limit)
             return new Finding(
                 ProblemKind.Pool,
-                $"{limit.Setting} = {limit.Limit} is reached, and this pool has {Servers}.{Queue}",
-                "Raise the limit if the database can take more connections."
+                $"{limit.Setting} = {limit.Limit} has been reached, and this pool has {Servers}.{Queue}",
+                "Raise the limit if the database can handle more connections."
             );
         return view is { Failure: null }
             ? RoomOrBusy(view)
@@ -189,7 +189,7 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
                 ProblemKind.Pool,
                 $"the pool is full with {Servers}.{Queue}{Users(null)}",
                 "Raise pool_size if the database has spare cores. "
-                    + (view is null ? "SHOW PROBLEMS asks the database." : $"dcp cannot ask it: {view.Failure}.")
+                    + (view is null ? "Run SHOW PROBLEMS to check its load." : $"dcp cannot query it: {view.Failure}.")
             );
     }
 
@@ -198,23 +198,23 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
     {
         var cores = pool.Database.Config.AutoPoolCores;
         var evidence =
-            $"on average {Figure(answer.Working)} statements use CPU or disk"
+            $"on average {Figure(answer.Working)} statements are using CPU or disk"
             + $"{(cores > 0 ? $", on {Plural.Of(cores, "core")}" : "")}.{Queue}{Users(answer.TopStatement)}";
         if (cores > 0 ? answer.Working >= cores : answer.Working * 2 >= _now.Servers.Count)
             return new Finding(
                 ProblemKind.Busy,
                 $"the database is busy: {evidence}",
-                "Make the statements faster, or send fewer. A larger pool "
-                    + (cores > 0 ? "does not help." : "helps only if the database has more cores than that.")
+                "Optimize the statements, or send fewer. A larger pool "
+                    + (cores > 0 ? "will not help." : "helps only if the database has more cores than that.")
             );
         var idle = symptoms.IdleShare;
         return new Finding(
             ProblemKind.Pool,
-            $"the pool is too small with {Servers}, and the database has room: {evidence}"
+            $"the pool is too small with {Servers}, and the database has spare capacity: {evidence}"
                 + (idle >= 0.5 ? $" Transactions are idle for {Percent(idle)} of their time." : ""),
             pool.Steering is null
                 ? "Raise pool_size, or set it to auto."
-                : "The size is automatic. SHOW POOL_SIZES says whether it has reached its limit."
+                : "The pool is sized automatically. SHOW POOL_SIZES shows whether it has reached its limit."
         );
     }
 
@@ -222,7 +222,7 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
     private string Users(string? statement)
     {
         var most = _holders.GroupBy(holder => holder.Application).MaxBy(same => same.Count());
-        return (most is { Key.Length: > 0 } ? $" {most.Key} has {Plural.Of(most.Count(), "server")}." : "")
+        return (most is { Key.Length: > 0 } ? $" {most.Key} holds {Plural.Of(most.Count(), "connection")}." : "")
             + (statement is null ? "" : $" The top statement is {Quoted(statement)}.");
     }
 }

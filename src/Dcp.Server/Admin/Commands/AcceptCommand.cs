@@ -16,7 +16,7 @@ internal sealed class AcceptCommand() : Command("ACCEPT")
         }
         else
         {
-            call.Error("ACCEPT takes an address, in double quotes");
+            call.Error("ACCEPT requires an address in double quotes");
         }
 
         return Task.CompletedTask;

@@ -14,7 +14,7 @@ internal static class AllNodes
     {
         if (call.Control.Cluster is not { } cluster)
         {
-            call.Error("there is no [cluster] in the configuration");
+            call.Error("the configuration has no [cluster] section");
             return;
         }
 

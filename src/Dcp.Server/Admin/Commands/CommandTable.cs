@@ -38,7 +38,7 @@ internal static class CommandTable
         else if (text.IsForAllNodes && command is NodeCommand forAll)
             await AllNodes.RunAsync(call, forAll);
         else if (text.IsForAllNodes)
-            call.Error($"{command.Name} cannot be given for all nodes");
+            call.Error($"{command.Name} does not support CLUSTER");
         else
             await command.RunAsync(call);
     }

@@ -25,7 +25,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
             || LimitOf(words) is not { } limit
         )
         {
-            call.Error("DRAIN takes an address and, if wanted, milliseconds, in double quotes");
+            call.Error("DRAIN requires an address and an optional timeout in milliseconds, in double quotes");
             return;
         }
 
@@ -40,7 +40,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
             if (left == 0)
                 break;
             if (isOver && !isCut)
-                call.Host.Log.Note($"drain: time is up, disconnecting {Plural.Of(left, "client")} of {address}");
+                call.Host.Log.Note($"drain: timed out, disconnecting {Plural.Of(left, "client")} of {address}");
             isCut = isOver;
             var timer = call.Session.Reactor.Schedule(s_look, call.Session.Signal.Set);
             var isAlive = await call.Session.PauseAsync();
@@ -49,7 +49,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
                 break;
             if (call.Host.Draining.IsDrained(address))
                 continue;
-            call.Error($"{address} was accepted again before all had left");
+            call.Error($"ACCEPT canceled the drain of {address} before all clients had disconnected");
             return;
         }
 

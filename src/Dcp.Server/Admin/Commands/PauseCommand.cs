@@ -49,6 +49,6 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
         if (isPaused())
             call.Answer(Name);
         else
-            call.Error("resumed before all servers were closed");
+            call.Error("resumed before all server connections were closed");
     }
 }

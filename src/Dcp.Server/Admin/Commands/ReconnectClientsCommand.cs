@@ -16,7 +16,7 @@ internal sealed class ReconnectClientsCommand() : NodeCommand(CommandParser.Time
         var length = s_usual;
         if (call.Time is { } time && !Kinds.Seconds.TryParse(time, out length))
         {
-            call.Error($"{Name} takes a time such as 90 or 5min, not '{time}'");
+            call.Error($"{Name} expects a duration such as 90 or 5min, not '{time}'");
             return;
         }
 

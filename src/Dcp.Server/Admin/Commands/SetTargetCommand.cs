@@ -21,14 +21,14 @@ internal static class SetTargetCommand
         if (text is null)
         {
             call.Error(
-                "SET TARGET takes owner/name, then STATE ready, drain or maint, or WEIGHT and a number or percentage"
+                "SET TARGET expects owner/name, then STATE ready, drain or maint, or WEIGHT and a number or percentage"
             );
             return;
         }
 
         if (!TargetSets.Of(call.Control, text.Owner).Any())
         {
-            call.Error($"no such frontend, and no such database with targets: {text.Owner}");
+            call.Error($"no such frontend or database with targets: {text.Owner}");
             return;
         }
 
@@ -42,11 +42,11 @@ internal static class SetTargetCommand
         var weight = WeightOf(text.Value);
         if (text.What == "STATE" && state is null)
         {
-            call.Error($"STATE takes ready, drain or maint, not '{text.Value}'");
+            call.Error($"STATE must be ready, drain or maint, not '{text.Value}'");
         }
         else if (text.What == "WEIGHT" && weight is null)
         {
-            call.Error($"WEIGHT takes {Weights}, not '{text.Value}'");
+            call.Error($"WEIGHT must be {Weights}, not '{text.Value}'");
         }
         else
         {

@@ -62,6 +62,6 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
                 return;
         }
 
-        call.Error("resumed before everything was sent", SqlState.QueryCanceled);
+        call.Error("resumed before all buffers were flushed", SqlState.QueryCanceled);
     }
 }

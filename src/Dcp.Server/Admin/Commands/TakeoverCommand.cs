@@ -13,7 +13,7 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
         var session = call.Session;
         if (!Access.IsOwnProcess(session))
         {
-            call.Error("TAKEOVER is for the user that the process runs as, over its Unix socket");
+            call.Error("TAKEOVER is only allowed over the Unix socket, for the user that dcp runs as");
             return;
         }
 
@@ -31,7 +31,7 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
 
         if (!call.Control.BeginDeparture())
         {
-            call.Error("another process is taking over already");
+            call.Error("another process is already taking over");
             return;
         }
 

@@ -4,10 +4,10 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class AddressesShow()
     : Show(
         "ADDRESSES",
-        "address = where clients connect, as in listen",
-        "name = database that a client asks for; * is any other",
-        "database = entry of [databases] that it gets",
-        "listening:i = 0: dcp cannot listen there; SHOW PROBLEMS has the reason"
+        "address = listen address",
+        "name = database name requested by the client; * matches any other",
+        "database = database entry that serves it",
+        "listening:i = 0 if dcp cannot listen there; see SHOW PROBLEMS"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -5,14 +5,14 @@ internal sealed class BudgetShow()
     : Show(
         "BUDGET",
         "budget = database, or database and user",
-        "node = name of the node",
-        "total:i = limit of all nodes together",
-        "guaranteed:i = part that each node has for certain",
-        "held:i = what this node has beyond that",
-        "limit:i = the sum of both",
-        "used:i = connections now, of this node only",
-        "demand:i = how many it could use",
-        "state = member, off, in doubt, or may hold all"
+        "node = node name",
+        "total:i = cluster-wide limit",
+        "guaranteed:i = share guaranteed to each node",
+        "held:i = this node's additional share",
+        "limit:i = guaranteed plus held",
+        "used:i = open connections (local node only)",
+        "demand:i = connections the node could use",
+        "state = local node: shared, or why it is not sharing; others: member, off, in doubt or may hold all"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -2,7 +2,7 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>All clients that have logged in, including those of the console.</summary>
 internal sealed class ClientsShow(string name)
-    : Show(name, [.. SocketColumns.Usual, "pinned = what keeps the client on its server; empty: nothing"])
+    : Show(name, [.. SocketColumns.Usual, "pinned = why the client is pinned to its server connection, if it is"])
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call) =>
         from row in await SocketRows.ClientsAsync(call.Host)

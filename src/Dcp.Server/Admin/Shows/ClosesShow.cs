@@ -5,8 +5,8 @@ internal sealed class ClosesShow()
     : Show(
         "CLOSES",
         "side = client, server, or frontend",
-        "reason = as in the log",
-        "count:q = how often since the start"
+        "reason = reason, as logged",
+        "count:q = connections closed"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -7,8 +7,8 @@ internal sealed class ConfigShow()
     : Show(
         "CONFIG",
         "key = setting",
-        "value = value that applies now",
-        "default = value if nothing is set",
+        "value = current value",
+        "default = default value",
         "changeable = whether SET and RELOAD can change it"
     )
 {

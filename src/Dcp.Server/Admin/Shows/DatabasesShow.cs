@@ -8,23 +8,23 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class DatabasesShow()
     : Show(
         "DATABASES",
-        "name = entry of [databases]",
-        "host = its hosts; NULL: the Unix socket",
+        "name = database entry",
+        "host = database hosts; NULL for the Unix socket",
         "port:i = port of the first host",
-        "database = name of the database at the host",
-        "force_user = user with which all clients log in there; NULL: their own",
-        "pool_size:i = the most servers of a pool; of several that steer themselves, the largest",
-        "min_pool_size:i = servers that a pool keeps open",
-        "reserve_pool_size:i = further servers for clients that wait too long",
-        "server_lifetime:i = age at which a free server is closed, in seconds",
-        "pool_mode = NULL: the setting applies",
-        "load_balance_hosts = how one of several hosts is chosen; NULL with one host",
-        "max_connections:i = max_db_connections; 0: unlimited",
-        "current_connections:i = servers now",
-        "max_client_connections:i = max_db_client_connections; 0: unlimited",
-        "current_client_connections:i = clients now",
-        "paused:i = 1: PAUSE",
-        "disabled:i = 1: DISABLE"
+        "database = database name on the host",
+        "force_user = user for all server connections; NULL if clients use their own",
+        "pool_size:i = maximum server connections per pool; with automatic sizing, the largest pool's",
+        "min_pool_size:i = minimum server connections per pool",
+        "reserve_pool_size:i = additional connections for clients that wait too long",
+        "server_lifetime:i = age in seconds at which an idle server connection is closed",
+        "pool_mode = NULL if the global setting applies",
+        "load_balance_hosts = load balancing method; NULL with a single host",
+        "max_connections:i = max_db_connections; 0 is unlimited",
+        "current_connections:i = current server connections",
+        "max_client_connections:i = max_db_client_connections; 0 is unlimited",
+        "current_client_connections:i = current client connections",
+        "paused:i = 1 if paused",
+        "disabled:i = 1 if disabled"
     )
 {
     /// <summary>PgBouncer's value for its own database.</summary>

@@ -7,8 +7,8 @@ internal sealed class DcpConfigShow()
     : Show(
         "DCP_CONFIG",
         "key = setting",
-        "value = value that applies now",
-        "source = a file and line, a variable, `command line`, `SET`, or a default"
+        "value = current value",
+        "source = file and line, environment variable, `command line`, `SET` or a default"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call)

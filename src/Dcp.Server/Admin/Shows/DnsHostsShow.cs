@@ -6,9 +6,9 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class DnsHostsShow()
     : Show(
         "DNS_HOSTS",
-        "hostname = name of a host",
-        "ttl:q = seconds until it is looked up again",
-        "addrs = its addresses"
+        "hostname = host name",
+        "ttl:q = seconds until the next lookup",
+        "addrs = resolved addresses"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -9,22 +9,22 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class FrontendsShow()
     : Show(
         "FRONTENDS",
-        "name = its name in the file",
-        "bind = where clients connect",
-        "balance = how a server is chosen",
-        "sessions:i = clients now",
-        "max_sessions:i = the most there were",
-        "maxconn:i = the most there may be",
-        "waiting:i = clients that wait for a server",
-        "max_waiting:i = the most there were",
-        "total_sessions:q = clients since the start",
+        "name = frontend name",
+        "bind = listen addresses",
+        "balance = load balancing algorithm",
+        "sessions:i = current client connections",
+        "max_sessions:i = peak client connections",
+        "maxconn:i = connection limit",
+        "waiting:i = current queue length",
+        "max_waiting:i = peak queue length",
+        "total_sessions:q = total client connections",
         "bytes_in:q = bytes from clients",
         "bytes_out:q = bytes to clients",
-        "denied:q = clients that were refused",
-        "errors:q = clients that got no server",
-        "retries:q = attempts to connect after a first one that failed",
+        "denied:q = rejected clients",
+        "errors:q = clients that could not be connected to a server",
+        "retries:q = connection retries",
         "targets_up:i = servers that are up",
-        "targets:i = servers"
+        "targets:i = total servers"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -12,11 +12,11 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class HistogramsShow()
     : Show(
         "HISTOGRAMS",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
         "what = as in LATENCIES",
-        "le_us:n = upper bound, in microseconds; NULL: above all bounds",
-        "count:q = how many took no longer than that, and longer than the bound before"
+        "le_us:n = bucket's upper bound in microseconds; NULL for infinity",
+        "count:q = samples in this bucket (not cumulative)"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

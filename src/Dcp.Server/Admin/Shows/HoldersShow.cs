@@ -6,18 +6,18 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class HoldersShow()
     : Show(
         "HOLDERS",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "id:q = the client's number, for `KILL_CLIENT`",
+        "id:q = client ID, for `KILL_CLIENT`",
         "application_name = the client's application",
         "addr = the client's address",
-        "state = `running`, `idle in transaction` or `keeps its server`",
+        "state = `running`, `idle in transaction` or `keeps its server` (pinned)",
         "state_ms:q = time in this state",
-        "pinned = why the client keeps its server between transactions",
-        "server_pid:i = the server's process in the database",
-        "blocked_by:i = the process whose lock it waits for, if dcp has "
-            + "[asked the database](troubleshooting.md#how-dcp-knows)",
-        "statement = its present or last statement without values, if dcp has asked"
+        "pinned = why the client is pinned",
+        "server_pid:i = PID of the backend process",
+        "blocked_by:i = PID of the blocking process, if dcp has "
+            + "[queried the database](troubleshooting.md#how-dcp-knows)",
+        "statement = current or last statement, normalized, if dcp has queried it"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)

@@ -4,12 +4,12 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class HostsShow()
     : Show(
         "HOSTS",
-        "host = one of the hosts that the databases share",
-        "limit:i = max_host_connections; of this node, where all nodes share it",
-        "connections:i = open now, of all databases",
-        "database = a database that has some",
-        "used:i = connections of this database",
-        "guaranteed:i = what it has for certain, whatever the others need"
+        "host = host shared by the databases",
+        "limit:i = max_host_connections, or this node's share of a cluster-wide limit",
+        "connections:i = open connections across all databases",
+        "database = database name",
+        "used:i = this database's open connections",
+        "guaranteed:i = connections guaranteed to this database"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

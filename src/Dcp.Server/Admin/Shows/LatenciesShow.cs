@@ -9,16 +9,16 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class LatenciesShow()
     : Show(
         "LATENCIES",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "what = login, wait (for a server), server (a query), total (a transaction with its wait), server_login",
-        "count:q = how many since the start",
+        "what = login, wait (in the queue), server (query), total (transaction including its wait) or server_login",
+        "count:q = number of samples",
         "avg_us:q = mean, in microseconds",
-        "p50_us:q = half took no longer",
-        "p90_us:q = 90 % took no longer",
-        "p99_us:q = 99 % took no longer",
-        "p999_us:q = 99.9 % took no longer",
-        "max_us:q = the longest"
+        "p50_us:q = median",
+        "p90_us:q = 90th percentile",
+        "p99_us:q = 99th percentile",
+        "p999_us:q = 99.9th percentile",
+        "max_us:q = maximum"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -7,11 +7,11 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class MemShow()
     : Show(
         "MEM",
-        "name = what the memory is for",
-        "size:i = bytes of one; NULL: not known",
-        "used:i = how many are in use",
-        "free:i = how many are kept for later",
-        "memtotal:i = bytes of all"
+        "name = item type",
+        "size:i = bytes per item; NULL if unknown",
+        "used:i = items in use",
+        "free:i = items available for reuse",
+        "memtotal:i = total bytes"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)

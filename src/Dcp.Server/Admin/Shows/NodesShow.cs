@@ -4,12 +4,12 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class NodesShow()
     : Show(
         "NODES",
-        "node = its name in [cluster]",
-        "node_id:i = its number for Corosync",
+        "node = node name in [cluster]",
+        "node_id:i = Corosync node ID",
         "state = self, member, absent, off or unknown",
-        "process:i = process id of its dcp",
-        "version = version of its dcp",
-        "detail = what is wrong"
+        "process:i = PID of the node's dcp",
+        "version = dcp version",
+        "detail = problem description, if any"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

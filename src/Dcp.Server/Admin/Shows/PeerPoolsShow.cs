@@ -4,10 +4,10 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PeerPoolsShow()
     : Show(
         "PEER_POOLS",
-        "peer_id:i = number of the peer",
-        "cl_active_cancel_req:i = cancel requests being passed on to it",
+        "peer_id:i = peer ID",
+        "cl_active_cancel_req:i = cancel requests being forwarded to the peer",
         "cl_waiting_cancel_req:i = always 0",
-        "sv_active_cancel:i = the same as cl_active_cancel_req",
+        "sv_active_cancel:i = same as cl_active_cancel_req",
         "sv_login:i = always 0"
     )
 {

@@ -4,10 +4,10 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PeersShow()
     : Show(
         "PEERS",
-        "peer_id:i = number of the peer; 0 for an address of peer_dns_name",
-        "host = where it is",
-        "port:i = its port",
-        "pool_size:i = cancel requests to it at a time"
+        "peer_id:i = peer ID; 0 for a peer found through peer_dns_name",
+        "host = peer's host",
+        "port:i = peer's port",
+        "pool_size:i = maximum concurrent cancel requests"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call)

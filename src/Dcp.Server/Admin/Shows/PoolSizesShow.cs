@@ -7,18 +7,18 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PoolSizesShow()
     : Show(
         "POOL_SIZES",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "pool_size:i = size that is tried now",
-        "best:i = size that is held for the best",
+        "pool_size:i = size currently being tried",
+        "best:i = best size so far",
         "least:i = lower bound",
         "most:i = upper bound",
-        "phase = what the search is doing",
-        "xact_rate = transactions a second, as measured last",
-        "elasticity = how much throughput follows the size: 1 in proportion, 0 not at all",
-        "pressure = what the database says of its load; from 1 on it is overloaded",
-        "signals = what that is made of",
-        "changes:q = how often the best size has changed"
+        "phase = current phase of the search",
+        "xact_rate = transactions per second in the last measurement",
+        "elasticity = how throughput scales with size: 1 is proportionally, 0 not at all",
+        "pressure = database load score; 1 or more means overloaded",
+        "signals = components of the load score",
+        "changes:q = changes of the best size"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -8,24 +8,24 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PoolsShow(string name)
     : Show(
         name,
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "cl_active:i = clients that do not wait for a server: at work, in a transaction, or idle",
-        "cl_waiting:i = clients that wait for a server",
-        "cl_active_cancel_req:i = cancel requests on their way to the database",
+        "cl_active:i = clients that are not waiting, including idle ones",
+        "cl_waiting:i = clients waiting for a server connection",
+        "cl_active_cancel_req:i = cancel requests being forwarded to the database",
         "cl_waiting_cancel_req:i = always 0",
-        "sv_active:i = servers in use by a client",
-        "sv_active_cancel:i = connections that carry a cancel request",
-        "sv_being_canceled:i = servers held back until a cancel request is over",
-        "sv_idle:i = free servers",
-        "sv_used:i = free servers that are checked before their next use",
-        "sv_tested:i = servers that are being cleaned or checked",
-        "sv_login:i = servers that are logging in",
-        "maxwait:i = how long the first client in the queue has waited, in seconds",
-        "maxwait_us:i = the rest of that time, in microseconds",
+        "sv_active:i = server connections linked to a client",
+        "sv_active_cancel:i = connections forwarding a cancel request",
+        "sv_being_canceled:i = server connections held until a cancel request completes",
+        "sv_idle:i = idle server connections",
+        "sv_used:i = idle server connections that need a check before reuse",
+        "sv_tested:i = server connections being reset or checked",
+        "sv_login:i = server connections logging in",
+        "maxwait:i = wait time of the oldest queued client, in seconds",
+        "maxwait_us:i = microsecond part of the wait time",
         "pool_mode = session, transaction or statement",
-        "load_balance_hosts = how one of several hosts is chosen; NULL with one host",
-        "pool_size:i = the most servers that the pool may have now"
+        "load_balance_hosts = load balancing method; NULL with a single host",
+        "pool_size:i = current limit on server connections"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)

@@ -8,10 +8,10 @@ internal sealed class ProblemsShow()
             + "[cause of slowness](troubleshooting.md#why-is-my-application-slow): login, pool, busy, transaction, "
             + "lock, pinned or overload",
         "subject = the file, address, name, database or pool",
-        "since = when it began",
-        "until = when it was over; NULL: it lasts",
-        "count:q = how often it has happened; of the log, how many lines are lost",
-        "text = what is wrong, and what to do"
+        "since = start time",
+        "until = end time; NULL if ongoing",
+        "count:q = occurrences; for kind log, lines lost",
+        "text = description and suggested fix"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)

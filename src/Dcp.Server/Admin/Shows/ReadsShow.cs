@@ -8,17 +8,17 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class ReadsShow()
     : Show(
         "READS",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
         "standby:q = ran on a standby",
-        "wrote:q = no standby had the latest commits in time",
-        "lag:q = no standby could be used",
-        "transaction:q = a transaction that was not declared read-only",
-        "function:q = a read that calls a volatile function, locks rows or asks about the host",
-        "hint:q = the client said so, or it listens for notifications",
-        "refused:q = a standby had refused it",
-        "conflict:q = a standby had given it up, for a conflict with recovery or because it ended",
-        "write:q = no read"
+        "wrote:q = no standby replayed the latest commits in time",
+        "lag:q = no standby was usable",
+        "transaction:q = the transaction was not declared read-only",
+        "function:q = the read calls a volatile function, locks rows or returns host-specific information",
+        "hint:q = the client requested the primary, or listens for notifications",
+        "refused:q = a standby rejected the statement",
+        "conflict:q = a standby aborted it because of a recovery conflict, or went down",
+        "write:q = not a read"
     )
 {
     private static readonly ReadPlace[] s_places = Enum.GetValues<ReadPlace>();

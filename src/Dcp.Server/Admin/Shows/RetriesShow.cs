@@ -10,19 +10,19 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class RetriesShow()
     : Show(
         "RETRIES",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "retry_serialization:i = the setting",
-        "retries:q = statements that were sent again after 40001",
-        "recovered:q = statements that succeeded after that",
-        "exhausted:q = 40001 that the client got after all",
-        "reruns:q = requests that ran on another server because the first one had not begun them",
-        "retry_transactions:i = the setting",
-        "transaction_reruns:q = further runs of whole transactions",
-        "transactions_recovered:q = transactions that were committed after a further run",
-        "transactions_given_up:q = transactions whose client got the 40001 after all",
-        "sessions_moved:q = sessions that moved to another server",
-        "sessions_kept:q = sessions that could not"
+        "retry_serialization:i = configured value",
+        "retries:q = statement retries after SQLSTATE 40001",
+        "recovered:q = statements that succeeded on retry",
+        "exhausted:q = 40001 errors still returned to the client",
+        "reruns:q = requests retried on another connection because they never started",
+        "retry_transactions:i = configured value",
+        "transaction_reruns:q = retries of whole transactions",
+        "transactions_recovered:q = transactions committed on retry",
+        "transactions_given_up:q = transactions that still failed with 40001",
+        "sessions_moved:q = sessions moved to another server connection",
+        "sessions_kept:q = sessions that could not be moved"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

@@ -4,11 +4,11 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StateCausesShow()
     : Show(
         "STATE_CAUSES",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "questions:q = questions that the statement has caused",
-        "cleanings:q = cleanings that it has caused",
-        "statement = its text without values",
+        "questions:q = state queries caused by the statement",
+        "cleanings:q = resets caused by the statement",
+        "statement = normalized text",
         "reason = why it may change the session, such as `calls add_job, which runs LISTEN`"
     )
 {

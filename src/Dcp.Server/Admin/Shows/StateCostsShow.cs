@@ -6,13 +6,13 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StateCostsShow()
     : Show(
         "STATE_COSTS",
-        "database = entry of [databases]",
+        "database = database entry",
         "user = user that logs in to the database",
-        "transactions:q = transactions that have ended, for comparison",
-        "questions:q = times that dcp asked a server for the state of its session",
-        "cleanings:q = times that a server needed cleaning before the next client",
-        "restores:q = times that dcp gave a server its client's settings",
-        "own_answers:q = requests that dcp answered without a server: resets, and SET with a known value"
+        "transactions:q = completed transactions, for comparison",
+        "questions:q = state queries sent by dcp",
+        "cleanings:q = server connection resets",
+        "restores:q = times that a client's settings were restored",
+        "own_answers:q = requests that dcp answered itself: resets, and SET with a known value"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>

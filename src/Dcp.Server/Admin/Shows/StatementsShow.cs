@@ -6,26 +6,26 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StatementsShow()
     : Show(
         "STATEMENTS",
-        "database = entry of [databases]; NULL in the last row, which has all statements that are not listed",
+        "database = database entry; NULL in the last row, which sums all unlisted statements",
         "user = user that logs in to the database",
-        "calls:q = how often it ran",
-        "total_ms:n = time of all calls, from the request to the end of the answer",
-        "mean_ms:n = mean of a call",
-        "max_ms:n = the longest call",
-        "wait_ms:n = part of the total: waiting for a server",
-        "database_ms:n = part of the total: in the database",
-        "send_ms:n = part of the total: waiting until the client read the answer",
-        "rows:q = rows that it returned or changed",
-        "errors:q = how often it failed",
-        "statement = its text without values; `; ...` stands for others that the client sent together with it"
+        "calls:q = number of executions",
+        "total_ms:n = total time from request to end of response",
+        "mean_ms:n = mean time per call",
+        "max_ms:n = maximum time per call",
+        "wait_ms:n = time spent waiting for a server connection",
+        "database_ms:n = time spent in the database",
+        "send_ms:n = time spent waiting for the client to read the response",
+        "rows:q = rows returned or affected",
+        "errors:q = failed calls",
+        "statement = normalized text; `; ...` marks further statements in the same request"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
     {
         if (!call.Host.Settings.TrackStatements)
             call.Notice(
-                "track_statements is off: no statements are listed",
-                "SET track_statements = 1 lists them from now on, until the next reload."
+                "track_statements is off, so no statements are tracked",
+                "SET track_statements = 1 enables tracking until the next reload."
             );
         return (await StatementList.ReadAsync(call.Host)).Where(line => line.Figures != default).Select(Row);
     }

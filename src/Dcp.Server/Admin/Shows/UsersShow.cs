@@ -7,14 +7,14 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class UsersShow()
     : Show(
         "USERS",
-        "name = user of auth_file, of [users] or of a database entry",
-        "pool_size = own pool size; empty: that of the database",
-        "reserve_pool_size = the same for the reserve",
-        "pool_mode = NULL: that of the database",
-        "max_user_connections:i = 0: unlimited",
-        "current_connections:i = servers now",
-        "max_user_client_connections:i = 0: unlimited",
-        "current_client_connections:i = clients now"
+        "name = user from auth_file, [users] or a database entry",
+        "pool_size = per-user override; empty if inherited from the database",
+        "reserve_pool_size = likewise for the reserve pool",
+        "pool_mode = NULL if inherited from the database",
+        "max_user_connections:i = 0 is unlimited",
+        "current_connections:i = current server connections",
+        "max_user_client_connections:i = 0 is unlimited",
+        "current_client_connections:i = current client connections"
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
