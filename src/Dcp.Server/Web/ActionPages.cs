@@ -24,7 +24,7 @@ internal sealed class ActionPages(IPoolerControl control)
             await Reply.MessageAsync(
                 context,
                 StatusCodes.Status403Forbidden,
-                "an operator may do that, a viewer may not"
+                "this action requires the operator role"
             );
             return;
         }
@@ -54,14 +54,14 @@ internal sealed class ActionPages(IPoolerControl control)
         {
             "pause" when name.Length == 0 => PauseAll(),
             "resume" when name.Length == 0 => ResumeAll(),
-            "reload" => control.Reload() is { } problems ? $"the file has errors: {string.Join("; ", problems)}" : null,
+            "reload" => control.Reload() is { } problems ? $"reload failed: {string.Join("; ", problems)}" : null,
             "kill-client" => await KillClientAsync(name),
             "ready" => SetTarget(name, AdminState.Ready, null),
             "drain" => SetTarget(name, AdminState.Drain, null),
             "maint" => SetTarget(name, AdminState.Maint, null),
             "weight" => SetTargetCommand.WeightOf(value) is { } weight
                 ? SetTarget(name, null, weight)
-                : $"a weight is {SetTargetCommand.Weights}",
+                : $"the weight must be {SetTargetCommand.Weights}",
             "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" => Find(name) is { } database
                 ? await OnDatabaseAsync(action, database)
                 : $"no such database: {name}",
@@ -73,7 +73,7 @@ internal sealed class ActionPages(IPoolerControl control)
     private string? PauseAll()
     {
         if (Host.Pools.AllPaused)
-            return "everything is paused already";
+            return "dcp is already paused";
         Host.Pools.PauseAll();
         return null;
     }
@@ -83,7 +83,7 @@ internal sealed class ActionPages(IPoolerControl control)
         if (control.IsShuttingDown)
             return "dcp is shutting down";
         if (!Host.Pools.AllPaused)
-            return "not everything is paused";
+            return "dcp is not paused globally";
         Host.Pools.ResumeAll();
         return null;
     }
@@ -94,12 +94,12 @@ internal sealed class ActionPages(IPoolerControl control)
         {
             case "pause":
                 if (database.IsPaused)
-                    return "it is paused already";
+                    return "the database is already paused";
                 PoolSet.Pause([database]);
                 break;
             case "resume":
                 if (!database.IsPaused)
-                    return "it is not paused by itself";
+                    return "the database is not paused individually";
                 PoolSet.Resume([database]);
                 break;
             case "reconnect":
@@ -120,7 +120,7 @@ internal sealed class ActionPages(IPoolerControl control)
     private string? SetTarget(string path, AdminState? state, Func<TargetEntry, double>? weight)
     {
         var slash = path.IndexOf('/', StringComparison.Ordinal);
-        return slash < 1 ? "a target is named owner/name"
+        return slash < 1 ? "specify the target as owner/name"
             : TargetSets.Set(control, path[..slash], path[(slash + 1)..], state, weight) ? null
             : $"no such target: {path}";
     }
@@ -128,7 +128,7 @@ internal sealed class ActionPages(IPoolerControl control)
     private async Task<string?> KillClientAsync(string name)
     {
         if (!long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
-            return "a client is named by its number";
-        return await KillClientCommand.KillAsync(Host, id) ? null : "that client is gone";
+            return "specify the client by its numeric ID";
+        return await KillClientCommand.KillAsync(Host, id) ? null : "client not found";
     }
 }

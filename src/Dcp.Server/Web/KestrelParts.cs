@@ -45,6 +45,6 @@ internal sealed class KestrelParts : IWebHostBuilder
     public IWebHostBuilder UseSetting(string key, string? value) => this;
 
 #pragma warning disable ASPDEPR008 // The interface still uses the obsolete type.
-    public IWebHost Build() => throw new NotSupportedException("The parts alone are wanted.");
+    public IWebHost Build() => throw new NotSupportedException("Only the service registrations are used.");
 #pragma warning restore ASPDEPR008
 }

@@ -22,7 +22,7 @@ internal sealed class Readiness(IPoolerControl control, TimeProvider clock)
         }
         catch (TimeoutException)
         {
-            await Reply.TextAsync(context, StatusCodes.Status503ServiceUnavailable, "a reactor does not answer\n");
+            await Reply.TextAsync(context, StatusCodes.Status503ServiceUnavailable, "an event loop is unresponsive\n");
         }
     }
 

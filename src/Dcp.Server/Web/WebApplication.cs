@@ -108,13 +108,13 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         else if (path == "/ready")
             await _readiness.ReadyAsync(context);
         else if (!_access.IsOwnHost(context.Request.Host))
-            await Reply.TextAsync(context, StatusCodes.Status421MisdirectedRequest, "this host goes by another name\n");
+            await Reply.TextAsync(context, StatusCodes.Status421MisdirectedRequest, "unrecognized Host header\n");
         else if (HttpMethods.IsPost(context.Request.Method))
             await PostAsync(context, path);
         else if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
             await GetAsync(context, path);
         else
-            await Reply.TextAsync(context, StatusCodes.Status405MethodNotAllowed, "GET and POST only\n");
+            await Reply.TextAsync(context, StatusCodes.Status405MethodNotAllowed, "only GET and POST are allowed\n");
     }
 
     private async Task GetAsync(HttpContext context, string path)
@@ -156,7 +156,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         // this header.
         if (!path.StartsWith("/api/", StringComparison.Ordinal))
             context.Response.Headers.WWWAuthenticate = "Basic realm=\"dcp\", charset=\"UTF-8\"";
-        await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "who are you?\n");
+        await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
     }
 
     private async Task PostAsync(HttpContext context, string path)
@@ -170,12 +170,12 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         if (path is not ("/api/logout" or "/api/action"))
             await Reply.TextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
         else if (await _access.IdentifyAsync(context) is not { } identity)
-            await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "who are you?\n");
+            await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
         else if (!WebAccess.IsOwnRequest(context, identity))
             await Reply.TextAsync(
                 context,
                 StatusCodes.Status403Forbidden,
-                $"the header {WebAccess.CsrfHeader} is missing or wrong\n"
+                $"the {WebAccess.CsrfHeader} header is missing or invalid\n"
             );
         else if (path == "/api/logout")
             await _logins.LogOutAsync(context, identity);

@@ -26,7 +26,7 @@ internal static class WebAssets
         if (!s_files.TryGetValue(path, out var file))
             return null;
         using var stream = typeof(WebAssets).Assembly.GetManifestResourceStream($"web/{file.Name}")
-            ?? throw new InvalidOperationException($"{file.Name} is not in the program");
+            ?? throw new InvalidOperationException($"{file.Name} is not embedded in the executable");
         var content = new byte[stream.Length];
         stream.ReadExactly(content);
         return (file.Type, content);

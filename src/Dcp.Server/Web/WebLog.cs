@@ -50,7 +50,7 @@ internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory
             _unsaid = 0;
         }
 
-        var more = unsaid > 0 ? $" (and {unsaid} more before)" : "";
+        var more = unsaid > 0 ? $" ({unsaid} earlier messages suppressed)" : "";
         log.Warn($"web: {formatter(state, exception)}{(exception is null ? "" : $": {exception.Message}")}{more}");
     }
 

@@ -31,10 +31,10 @@ export async function post(path, body) {
 const grave = {
   kill: (name) => `Disconnect all clients of ${name}, close its server connections and pause it?`,
   maint: (name) => `Take ${name} out of service?`,
-  pause: (name) => (name ? `Pause ${name}? Its clients wait until it is resumed.` : 'Pause everything? All clients wait until it is resumed.'),
-  disable: (name) => `Refuse new clients of ${name}? Those that are connected stay.`,
+  pause: (name) => (name ? `Pause ${name}? Its clients wait until it is resumed.` : 'Pause all databases? Clients wait until you resume them.'),
+  disable: (name) => `Reject new connections to ${name}? Existing clients stay connected.`,
 };
-const yes = { kill: 'Kill', maint: 'Take out', pause: 'Pause', disable: 'Disable' };
+const yes = { kill: 'Kill', maint: 'Start maintenance on', pause: 'Pause', disable: 'Disable' };
 
 /** Asks for confirmation. Returns the value if the action needs one; false if the user cancels. */
 function confirmed(text, button, value = null) {
@@ -59,7 +59,7 @@ function confirmed(text, button, value = null) {
 async function act(action, name = '') {
   let value;
   if (action === 'weight') {
-    value = await confirmed(`Weight of ${name} until the configuration changes it: 0 to 256, or a percentage of the configured weight`, 'Set weight', '100%');
+    value = await confirmed(`Enter a weight for ${name}: 0 to 256, or a percentage of the configured weight. It applies until dcp restarts or the configured weight changes.`, 'Set weight', '100%');
     if (!value) return;
   } else if (grave[action] && !(await confirmed(grave[action](name), `${yes[action]} ${name || 'all'}`))) return;
   try {
@@ -67,7 +67,7 @@ async function act(action, name = '') {
     say(`${action} ${name}${value ? ` ${value}` : ''}: ${answer.message.trim()}`, !ok);
     if (status === 401) askAgain();
   } catch {
-    say(`${action} ${name}: dcp does not answer`, true);
+    say(`${action} ${name}: dcp is not responding`, true);
   }
 }
 

@@ -5,13 +5,13 @@ import { span, wait } from './units.js';
 
 const since = (ms) => (ms < 90000 ? wait(ms) : span(ms / 1000));
 const inState = (client) => client.activityMs ?? client.sinceMs;
-const words = { active: activity, waiting: () => 'waits for a server', idle: () => 'idle' };
+const words = { active: activity, waiting: () => 'waiting for a server', idle: () => 'idle' };
 const holdsUp = (client) => client.state === 'waiting' || client.blockedBy !== undefined || (client.activity === 'idle in transaction' && inState(client) >= 2000);
 
 function activity(client) {
   if (client.blockedBy !== undefined) return `blocked by ${client.blockedBy}`;
   const word = client.activity ?? 'keeps its server';
-  return word === 'keeps its server' && client.pinned ? `${word}: ${client.pinned}` : word;
+  return word === 'keeps its server' && client.pinned ? `pinned: ${client.pinned}` : word;
 }
 
 export class ClientList {
@@ -26,12 +26,12 @@ export class ClientList {
     this.table = new LiveTable(this.box, 'Clients of the pool', [
       { title: 'application', head: true, text: (c) => c.application || '(no name)' },
       { title: 'state', broad: true, text: (c) => words[c.state](c), className: (c) => (holdsUp(c) ? 'warn' : '') },
-      { title: 'for', number: true, text: (c) => since(inState(c)), sort: inState },
-      { title: 'server process', number: true, text: (c) => c.server ?? '' },
+      { title: 'duration', number: true, text: (c) => since(inState(c)), sort: inState },
+      { title: 'backend PID', number: true, text: (c) => c.server ?? '' },
       { title: 'address', broad: true, text: (c) => c.address },
       { title: 'connected for', number: true, text: (c) => since(c.connectedMs), sort: (c) => c.connectedMs },
       { title: 'statement', wide: true, mayBeMissing: true, text: (c) => c.statement ?? '' },
-    ], (c) => `${c.id}`, 'No client is connected.');
+    ], (c) => `${c.id}`, 'No clients are connected.');
     this.table.update([]);
   }
 
@@ -62,8 +62,8 @@ export class ClientList {
       const { total, clients } = await response.json();
       const count = (state) => number(clients.filter((client) => client.state === state).length);
       setText(this.figures, total > clients.length
-        ? `${number(total)} clients; here are the ${clients.length} that have held a server or waited longest`
-        : `${count('active')} with a server, ${count('waiting')} waiting, ${count('idle')} idle`);
+        ? `${number(total)} clients; showing the ${clients.length} that have held a server connection or waited the longest`
+        : `${count('active')} with a server connection, ${count('waiting')} waiting, ${count('idle')} idle`);
       this.table.update(clients);
     } catch {
       // The stream of states reports it if dcp does not respond.

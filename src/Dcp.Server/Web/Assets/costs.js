@@ -3,13 +3,13 @@
 import { LiveTable, number } from './tables.js';
 import { showText } from './statements.js';
 
-const counters = [['questions', 'questions/s'], ['cleanings', 'cleanings/s'], ['restores', 'restores/s'], ['ownAnswers', 'own answers/s']];
+const counters = [['questions', 'state queries/s'], ['cleanings', 'resets/s'], ['restores', 'restores/s'], ['ownAnswers', 'answered by dcp/s']];
 const keyOf = (cause) => `${cause.database}\n${cause.user}\n${cause.statement}\n${cause.reason}`;
 const total = (cause) => cause.questions + cause.cleanings;
 
 /** @param rateOf Gives the rate of a pool's counter. */
 export function costTable(parent, rateOf) {
-  return new LiveTable(parent, 'Cost of session state for each pool', [
+  return new LiveTable(parent, 'Session state cost per pool', [
     { title: 'pool', head: true, text: (p) => `${p.database}/${p.user}` },
     ...[['transactions', 'tx/s'], ...counters].map(([key, title]) => ({ title, number: true, text: (p) => number(rateOf(p, key)), sort: (p) => rateOf(p, key) })),
   ], (p) => `${p.database}\n${p.user}`, 'No cost in the last 30 seconds.');
@@ -19,13 +19,13 @@ export function costTable(parent, rateOf) {
 export const hasCost = (pool, before) => counters.some(([key]) => pool[key] > (before?.[key] ?? 0));
 
 export function causeTable(parent) {
-  return new LiveTable(parent, 'Statements that cause most questions and cleanings', [
+  return new LiveTable(parent, 'Statements that cause the most state queries and resets', [
     { title: 'statement', head: true, update: showText, sort: (c) => c.statement },
     { title: 'reason', wide: true, text: (c) => c.reason },
     { title: 'pool', wide: true, text: (c) => `${c.database}/${c.user}` },
-    { title: 'questions', number: true, text: (c) => number(c.questions), sort: (c) => c.questions },
-    { title: 'cleanings', number: true, text: (c) => number(c.cleanings), sort: (c) => c.cleanings },
-    { title: 'total/s now', number: true, text: (c) => (c.rate === undefined ? '' : number(Math.round(c.rate))), sort: (c) => c.rate ?? 0 },
+    { title: 'state queries', number: true, text: (c) => number(c.questions), sort: (c) => c.questions },
+    { title: 'resets', number: true, text: (c) => number(c.cleanings), sort: (c) => c.cleanings },
+    { title: 'current rate/s', number: true, text: (c) => (c.rate === undefined ? '' : number(Math.round(c.rate))), sort: (c) => c.rate ?? 0 },
   ], keyOf, '', 10);
 }
 

@@ -37,7 +37,7 @@ let tables = null;
 
 function build() {
   tables = {
-    pools: new LiveTable($('pools'), 'Pools: clients and servers by state', [
+    pools: new LiveTable($('pools'), 'Pools: client and server connections by state', [
       { title: 'database', head: true, text: (p) => p.database, update: clientsButton, sort: (p) => p.database },
       { title: 'user', text: (p) => p.user },
       { title: 'mode', broad: true, text: (p) => p.mode },
@@ -46,14 +46,14 @@ function build() {
       { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
       { title: 'longest wait', number: true, text: (p) => wait(p.maxWaitMs), sort: (p) => p.maxWaitMs, className: (p) => (p.maxWaitMs > 1000 ? 'bad' : '') },
       { title: 'servers active', number: true, text: (p) => p.servers.active + p.servers.canceled },
-      { title: 'cleaning', number: true, text: (p) => p.servers.tested },
+      { title: 'reset', number: true, text: (p) => p.servers.tested },
       { title: 'idle', number: true, text: (p) => p.servers.idle + p.servers.used },
       { title: 'login', number: true, text: (p) => p.servers.login },
       { title: 'size', number: true, text: (p) => p.size || '∞' },
       { title: 'tx/s', number: true, text: (p) => number(rateOf(p, 'transactions')), sort: (p) => rateOf(p, 'transactions') },
       { title: 'queries/s', number: true, text: (p) => number(rateOf(p, 'queries')), sort: (p) => rateOf(p, 'queries') },
       ...(isOperator() ? [{ title: 'actions', wide: true, update: (cell, p) => actions(cell, p.database, poolActions(p)) }] : []),
-    ], (p) => `${p.database}\n${p.user}`, 'No pool yet: they come with the first client.'),
+    ], (p) => `${p.database}\n${p.user}`, 'No pools yet. A pool is created when its first client connects.'),
     frontends: new LiveTable($('frontends'), 'Frontends', [
       { title: 'frontend', head: true, text: (f) => f.name },
       { title: 'bind', broad: true, text: (f) => f.bind },
@@ -70,8 +70,8 @@ function build() {
       { title: 'denied', number: true, text: (f) => f.denied },
       { title: 'retries', number: true, text: (f) => f.retries },
       { title: 'targets up', number: true, text: (f) => `${f.up}/${f.targets}${downtime(f)}`, className: (f) => (f.up === f.targets ? '' : 'bad') },
-    ], (f) => f.name, 'No [frontend] in the file.'),
-    targets: new LiveTable($('targets'), 'Targets of frontends and databases, with their checks', [
+    ], (f) => f.name, 'No frontends are configured.'),
+    targets: new LiveTable($('targets'), 'Frontend servers and database hosts, with their health checks', [
       { title: 'target', head: true, text: (t) => `${t.owner}/${t.name}`, className: (t) => (t.owner.length + t.name.length < 28 ? 'short' : '') },
       { title: 'address', broad: true, text: (t) => t.address ?? 'not resolved' },
       { title: 'status', text: (t) => (isTried(t) ? t.status.replaceAll(' ', '\u00a0') : 'not tried yet'), className: statusClass },
@@ -90,29 +90,29 @@ function build() {
     ], (t) => `${t.kind}\n${t.owner}\n${t.name}\n${t.address}`, 'No targets.'),
     closes: new LiveTable($('closes'), 'Why connections were closed', [
       { title: 'reason', head: true, text: (c) => c.reason },
-      { title: 'of', text: (c) => c.side },
+      { title: 'side', text: (c) => c.side },
       { title: 'count', number: true, text: (c) => number(c.count), sort: (c) => c.count },
     ], (c) => `${c.side}\n${c.reason}`, 'None yet.'),
   };
-  tables.addresses = new LiveTable($('addresses'), 'Addresses that move between nodes, and who holds them', [
+  tables.addresses = new LiveTable($('addresses'), 'Virtual IP addresses and the nodes that hold them', [
     { title: 'address', head: true, text: (a) => a.address },
     { title: 'held by', text: (a) => a.node ?? 'no node', className: (a) => (a.node ? 'good' : 'bad') },
     { title: 'name', text: (a) => a.name },
     { title: 'problem', text: (a) => a.problem, className: (a) => (a.problem ? 'warn' : '') },
-  ], (a) => a.name, 'No address of the cluster is known here: Pacemaker does not answer.');
+  ], (a) => a.name, 'No virtual IP addresses are known because Pacemaker is not responding.');
   tables.nodes = new LiveTable($('nodes'), 'Nodes', [
     { title: 'node', head: true, text: (n) => n.name },
     { title: 'state', text: (n) => n.state, className: (n) => nodeClass(n) },
     { title: 'holds', text: (n) => n.holds },
     { title: 'Pacemaker', text: (n) => n.managed ?? '', className: (n) => (n.managed === 'online' || !n.managed ? '' : 'bad') },
-    { title: 'database', text: (n) => (n.database === null ? '' : n.database ? 'reached' : 'not reached'), className: (n) => (n.database === false ? 'bad' : '') },
+    { title: 'database', text: (n) => (n.database === null ? '' : n.database ? 'reachable' : 'unreachable'), className: (n) => (n.database === false ? 'bad' : '') },
     { title: 'version', text: (n) => n.version },
     { title: 'problem', text: (n) => n.detail, className: () => 'warn' },
   ], (n) => `${n.id}`, 'No nodes.');
-  tables.budgets = new LiveTable($('budgets'), 'Limits that all nodes share', [
+  tables.budgets = new LiveTable($('budgets'), 'Cluster-wide limits', [
     { title: 'shared limit', head: true, text: (b) => b.budget },
     { title: 'node', text: (b) => b.node },
-    { title: 'of all', number: true, text: (b) => b.total },
+    { title: 'total', number: true, text: (b) => b.total },
     { title: 'guaranteed', number: true, text: (b) => b.guaranteed },
     { title: 'limit', number: true, text: (b) => b.limit },
     { title: 'used', number: true, text: (b) => b.used ?? '' },
@@ -138,7 +138,7 @@ function showCluster(cluster) {
   if (manager) {
     if (manager.quorum !== cluster.quorum) words.push(manager.quorum ? 'Pacemaker has quorum' : 'Pacemaker has no quorum');
     words.push(manager.coordinator ? `coordinator ${manager.coordinator}` : 'no coordinator', `fencing ${manager.fencing ? 'on' : 'off'}`);
-    if (manager.maintenance) words.push('maintenance: nothing is moved or restarted');
+    if (manager.maintenance) words.push('maintenance mode: resources are not moved or restarted');
   }
   setText($('cluster-state'), words.join(' · '));
   $('cluster-state').className = `hint ${cluster.quorum && manager?.quorum !== false ? '' : 'bad'}`;
@@ -160,7 +160,7 @@ function showCosts(state) {
 
 /** A pool's name is a link to its clients. */
 function clientsButton(cell, pool, row) {
-  if (!cell.firstChild) cell.append(element('button', { type: 'button', className: 'link', title: 'Show its clients', onclick: () => clients.open(row.item) }));
+  if (!cell.firstChild) cell.append(element('button', { type: 'button', className: 'link', title: 'Show the clients of this pool', onclick: () => clients.open(row.item) }));
   setText(cell.firstChild, pool.database);
 }
 
@@ -207,10 +207,10 @@ function history(cell, target) {
 
 const clients = new ClientList($('clients'));
 const charts = [
-  ['login', 'Login', 'Logins of clients'],
-  ['wait', 'Waiting', 'Time that clients waited for a server'],
-  ['server', 'Server', 'Queries, from when dcp sends them to the end of the answer'],
-  ['total', 'Total', 'Transactions as clients see them'],
+  ['login', 'Login', 'Client login time'],
+  ['wait', 'Waiting', 'Wait time for a server connection'],
+  ['server', 'Server', 'Query time, from sending the query to the end of the response'],
+  ['total', 'Total', 'Transaction time as seen by clients'],
 ].map(([kind, title, text]) => ({ kind, chart: new Histogram($('latency'), title, text) }));
 
 function drawLatency(state) {
@@ -232,11 +232,11 @@ function drawLatency(state) {
 
 const count = (value) => number(Math.round(value));
 const hour = [
-  ['Clients', 'Clients that are connected', ['clients'], [''], count, 2],
-  ['Waiting', 'Clients that wait for a server, at each moment', ['waiting'], [''], count, 2],
-  ['Transactions/s', 'Transactions in a second', ['transactions'], [''], count, 2],
-  ['Latency', 'Transactions as clients see them', ['p50', 'p99'], ['p50', 'p99'], duration, 1e-3],
-  ['Refused or disconnected', 'Clients that dcp refused, or disconnected with an error, in ten seconds', ['refused'], [''], count, 2],
+  ['Clients', 'Connected clients', ['clients'], [''], count, 2],
+  ['Waiting', 'Clients waiting for a server connection', ['waiting'], [''], count, 2],
+  ['Transactions/s', 'Transactions per second', ['transactions'], [''], count, 2],
+  ['Latency', 'Transaction time as seen by clients', ['p50', 'p99'], ['p50', 'p99'], duration, 1e-3],
+  ['Rejected or disconnected', 'Clients rejected or disconnected with an error, per 10 seconds', ['refused'], [''], count, 2],
 ].map(([title, text, columns, names, format, least]) => ({ columns, chart: new Timeline($('hour'), title, text, names, format, least) }));
 
 let recorded = [];
@@ -309,10 +309,10 @@ function lookAtAge() {
   $('stale').hidden = !isStale;
   if (!isStale) return;
   forgetQuestion();
-  setText($('stale'), `dcp does not answer. All that you see here is ${span(age / 1000)} old and may be wrong.`);
-  setText($('state'), 'no answer');
+  setText($('stale'), `dcp is not responding. The data on this page is ${span(age / 1000)} old.`);
+  setText($('state'), 'no response');
   $('state').className = 'badge bad';
-  document.title = `(no answer) dcp ${last()?.host ?? ''}`;
+  document.title = `(no response) dcp ${last()?.host ?? ''}`;
 }
 
 const summary = new Map();
@@ -367,12 +367,12 @@ function show(state) {
   figure('servers in use', number(sum((pool) => pool.servers.active + pool.servers.tested)));
   figure('servers idle', number(sum((pool) => pool.servers.idle + pool.servers.used)));
   figure('transactions/s', number(sum((pool) => rateOf(pool, 'transactions'))));
-  figure('cpu', `${loadOf(state, 'cpuSeconds')} %`);
+  figure('CPU', `${loadOf(state, 'cpuSeconds')} %`);
   figure('memory', bytes(state.memory));
-  figure('up for', span((state.now - state.started) / 1000));
+  figure('uptime', span((state.now - state.started) / 1000));
   for (const name of ['pools', 'frontends', 'targets', 'closes']) tables[name].update(state[name]);
   contentsEntry('pools', 'Pools', state.pools.length);
-  contentsEntry('hour', 'The last hour');
+  contentsEntry('hour', 'Last hour');
   contentsEntry('latency', 'Latency');
   contentsEntry('statements', 'Statements');
   showCosts(state);
@@ -406,7 +406,7 @@ async function drawFacts() {
     hostProblems = facts.problems;
     setText($('connect'), facts.connect);
     for (const id of ['connect-label', 'connect', 'copy']) $(id).hidden = !facts.connect;
-    setText($('file'), `Configuration read ${new Date(facts.readAt).toLocaleString('en-GB')}`);
+    setText($('file'), `Configuration loaded ${new Date(facts.readAt).toLocaleString('en-GB')}`);
   } catch {
     // The stream of states reports it if dcp does not respond.
   }
@@ -439,7 +439,7 @@ function listen() {
     lookAtAge();
   };
   source.onerror = () => {
-    setText($('state'), 'no answer');
+    setText($('state'), 'no response');
     $('state').className = 'badge bad';
     // The browser reconnects by itself, unless dcp has refused the stream because there are too many: then the page polls.
     if (source.readyState === EventSource.CLOSED) setTimeout(async () => { await look(); begin(); }, 2000);
@@ -492,7 +492,7 @@ async function begin() {
     else if (response.ok) welcome(await response.json());
     else throw new Error();
   } catch {
-    setText($('state'), 'no answer');
+    setText($('state'), 'no response');
     setTimeout(begin, 2000);
   }
 }
@@ -506,7 +506,7 @@ $('login').onsubmit = async (event) => {
     if (ok) welcome(answer);
     else setText($('login-problem'), answer.message);
   } catch {
-    setText($('login-problem'), 'dcp does not answer');
+    setText($('login-problem'), 'dcp is not responding');
   }
 };
 $('logout').onclick = async () => {

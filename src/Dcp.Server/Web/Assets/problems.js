@@ -21,9 +21,9 @@ function grown(item, before, key) {
 
 function ofProcess(state) {
   const found = [];
-  if (state.state === 'paused') found.push(warn('Everything is paused: clients wait until it is resumed'));
+  if (state.state === 'paused') found.push(warn('All databases are paused: clients wait until you resume them'));
   else if (state.state !== 'active') found.push(warn(`dcp is ${state.state}`));
-  if (state.clients >= nearlyFull * state.maxClients) found.push(bad(`${number(state.clients)} of ${number(state.maxClients)} clients (max_client_conn): the next are refused`));
+  if (state.clients >= nearlyFull * state.maxClients) found.push(bad(`${number(state.clients)} of ${number(state.maxClients)} clients (max_client_conn): new clients are rejected at the limit`));
   return found;
 }
 
@@ -33,7 +33,7 @@ function ofPools(state) {
     const name = `Pool ${pool.database}/${pool.user}`;
     const at = ['pools', pool.rowKey];
     const isExplained = state.diagnoses.some((one) => one.subject === `${pool.database}/${pool.user}` && tellsOfQueue.has(one.kind));
-    if (pool.maxWaitMs > longWaitMs && !isExplained) found.push(bad(`${name}: ${some(pool.waiting, 'client waits', 'clients wait')} for a server, the first for ${wait(pool.maxWaitMs)}`, at));
+    if (pool.maxWaitMs > longWaitMs && !isExplained) found.push(bad(`${name}: ${some(pool.waiting, 'client is', 'clients are')} waiting for a server connection, the oldest for ${wait(pool.maxWaitMs)}`, at));
     if (pool.state !== 'active' && state.state !== 'paused') found.push(warn(`${name} is ${pool.state}`, at));
   }
   return found;
@@ -53,23 +53,23 @@ function ofTargets(state, before) {
     const why = last && !last.ok ? `: ${last.text}` : '';
     const failed = grown(target, before?.targets.find((other) => other.rowKey === target.rowKey), 'errors');
     if (target.admin === 'maint') found.push(warn(`Target ${name} is in maintenance`, at));
-    else if (!target.up) found.push(bad(`Target ${name} is ${target.status}, for ${span(target.sinceSeconds)}${why}`, at));
-    else if (target.admin !== 'ready') found.push(warn(`Target ${name} drains: it gets nothing new`, at));
+    else if (!target.up) found.push(bad(`Target ${name} has been ${target.status} for ${span(target.sinceSeconds)}${why}`, at));
+    else if (target.admin !== 'ready') found.push(warn(`Target ${name} is draining and receives no new connections`, at));
     else if (failed > 0) found.push(bad(`Target ${name}: ${some(failed, 'connection', 'connections')} failed in the last 30 s${target.lastError ? `: ${target.lastError}` : ''}`, at));
-    else if (why) found.push(warn(`Target ${name} fails its checks${why}`, at));
+    else if (why) found.push(warn(`Target ${name} is failing health checks${why}`, at));
   }
   const lost = [];
   for (const owner of owners.values()) {
     const why = state.reach.find((other) => other.kind === owner.kind && other.name === owner.name)?.why;
     if (owner.open > 0 && !why) continue;
-    const what = why || owner.up === 0 ? `no host is up${why ? ` (${why})` : ''}` : 'no host takes new connections';
+    const what = why || owner.up === 0 ? `no host is up${why ? ` (${why})` : ''}` : 'no host accepts new connections';
     lost.push(bad(`${owner.kind === 'frontend' ? 'Frontend' : 'Database'} ${owner.name}: ${what}, ${consequence(state, owner)}`, owner.at));
   }
   return [...lost, ...found];
 }
 
 function consequence(state, owner) {
-  if (owner.kind === 'frontend') return 'new clients are refused';
+  if (owner.kind === 'frontend') return 'new clients are rejected';
   const waiting = state.pools.filter((pool) => pool.database === owner.name).reduce((sum, pool) => sum + pool.waiting, 0);
   return waiting === 0 ? 'no client is waiting' : some(waiting, 'client is waiting', 'clients are waiting');
 }
@@ -78,10 +78,10 @@ function ofFrontends(state, before) {
   const found = [];
   for (const frontend of state.frontends) {
     const at = ['frontends', frontend.rowKey];
-    if (frontend.waiting > 0) found.push(bad(`Frontend ${frontend.name}: ${some(frontend.waiting, 'client waits', 'clients wait')} in the queue`, at));
+    if (frontend.waiting > 0) found.push(bad(`Frontend ${frontend.name}: ${some(frontend.waiting, 'client is', 'clients are')} waiting in the queue`, at));
     if (frontend.max > 0 && frontend.sessions >= nearlyFull * frontend.max) found.push(bad(`Frontend ${frontend.name}: ${frontend.sessions} of ${frontend.max} clients`, at));
     const failed = grown(frontend, before?.frontends.find((other) => other.rowKey === frontend.rowKey), 'errors');
-    if (failed > 0) found.push(bad(`Frontend ${frontend.name}: ${some(failed, 'client', 'clients')} got no server in the last 30 s`, at));
+    if (failed > 0) found.push(bad(`Frontend ${frontend.name}: ${some(failed, 'client', 'clients')} could not be connected to a server in the last 30 s`, at));
   }
   return found;
 }
@@ -89,20 +89,20 @@ function ofFrontends(state, before) {
 function ofCluster(cluster) {
   if (!cluster) return [];
   const found = [];
-  if (!cluster.quorum) found.push(bad(cluster.quorum === null ? 'Cluster: this node is out of contact with the others' : 'Cluster: this part has no quorum'));
+  if (!cluster.quorum) found.push(bad(cluster.quorum === null ? 'Cluster: this node is out of contact with the others' : 'Cluster: this partition has no quorum'));
   else if (cluster.manager?.quorum === false) found.push(bad('Cluster: Pacemaker has no quorum'));
-  if (cluster.manager?.fencing === false) found.push(warn('Cluster: fencing is off, so a node that is lost may still hold its address'));
-  if (cluster.manager?.maintenance) found.push(warn('Cluster: maintenance, nothing is moved or restarted'));
+  if (cluster.manager?.fencing === false) found.push(warn('Cluster: fencing is disabled, so a failed node may still hold its virtual IP address'));
+  if (cluster.manager?.maintenance) found.push(warn('Cluster: in maintenance mode, resources are not moved or restarted'));
   for (const address of cluster.addresses) {
-    if (!address.node) found.push(bad(`Address ${address.address} is held by no node`, ['addresses', address.rowKey]));
+    if (!address.node) found.push(bad(`Address ${address.address} is not assigned to any node`, ['addresses', address.rowKey]));
     else if (address.problem) found.push(warn(`Address ${address.address}: ${address.problem}`, ['addresses', address.rowKey]));
   }
   for (const node of cluster.nodes) {
     const at = ['nodes', node.rowKey];
     if (node.state === 'off') found.push(warn(`Node ${node.name} is off`, at));
     else if (node.state !== 'self' && node.state !== 'member') found.push(bad(`Node ${node.name}: ${node.state}`, at));
-    else if (node.managed && node.managed !== 'online') found.push(warn(`Node ${node.name}: Pacemaker says ${node.managed}`, at));
-    else if (node.database === false) found.push(bad(`Node ${node.name} does not reach the database`, at));
+    else if (node.managed && node.managed !== 'online') found.push(warn(`Node ${node.name}: Pacemaker reports ${node.managed}`, at));
+    else if (node.database === false) found.push(bad(`Node ${node.name} cannot reach the database`, at));
     if (node.detail) found.push(warn(`Node ${node.name}: ${node.detail}`, at));
   }
   return found;
@@ -133,7 +133,7 @@ export function problemsOf(state, before) {
 /** Meaning of an empty list: without checks or clients, dcp knows nothing about the databases. */
 export function knowledgeOf(state, before) {
   if (state.targets.some((target) => target.check)) return { isGood: true, text: 'No problems.' };
-  const unchecked = state.targets.length > 0 ? 'no host has a health check. Add check=pgsql to the database.' : 'no host has been used yet.';
+  const unchecked = state.targets.length > 0 ? 'no host has a health check. Add check=pgsql to the database entry.' : 'no host has been used yet.';
   const works = state.pools.some((pool) => grown(pool, before?.pools.find((other) => other.rowKey === pool.rowKey), 'transactions') > 0);
   return works
     ? { isGood: true, text: `No problems seen by clients, but ${unchecked}` }

@@ -9,7 +9,7 @@ const share = (part, whole) => (whole > 0 ? `${Math.round((part * 100) / whole)}
 /** A long text shows its first lines until it is clicked. */
 export function showText(cell, statement) {
   if (!cell.firstChild) {
-    const button = element('button', { type: 'button', className: 'link statement', title: 'Show the whole text' });
+    const button = element('button', { type: 'button', className: 'link statement', title: 'Show the full statement' });
     button.setAttribute('aria-expanded', false);
     button.onclick = () => button.setAttribute('aria-expanded', button.getAttribute('aria-expanded') !== 'true');
     cell.append(button);
@@ -18,13 +18,13 @@ export function showText(cell, statement) {
 }
 
 export function statementTable(parent) {
-  return new LiveTable(parent, 'Statements that took most time', [
+  return new LiveTable(parent, 'Most time-consuming statements', [
     { title: 'statement', head: true, update: showText, sort: (s) => s.statement },
     { title: 'pool', broad: true, text: (s) => `${s.database}/${s.user}` },
     { title: 'database time', number: true, text: (s) => share(s.databaseMs, s.allMs), sort: (s) => s.databaseMs },
     { title: 'calls', number: true, text: (s) => number(s.calls), sort: (s) => s.calls },
     { title: 'mean', number: true, text: (s) => time(s.meanMs), sort: (s) => s.meanMs },
-    { title: 'longest', number: true, text: (s) => time(s.maxMs), sort: (s) => s.maxMs },
+    { title: 'max', number: true, text: (s) => time(s.maxMs), sort: (s) => s.maxMs },
     { title: 'waiting', number: true, text: (s) => share(s.waitMs, s.totalMs), sort: (s) => s.waitMs / s.totalMs },
     { title: 'sending', number: true, text: (s) => share(s.sendMs, s.totalMs), sort: (s) => s.sendMs / s.totalMs },
     { title: 'rows', number: true, text: (s) => number(s.rows), sort: (s) => s.rows },
@@ -39,8 +39,8 @@ export async function drawStatements(table, hint) {
     if (!response.ok) return;
     const { on, databaseMs, statements } = await response.json();
     setText(hint, on
-      ? 'Those that took most time in the database in the last hour, without their values. Waiting is for a server; sending is until the client has read the answer.'
-      : 'dcp does not list statements. With track_statements = 1 it shows here which ones take most time.');
+      ? 'Top statements by database time in the last hour, with literal values removed. "Waiting" is time spent waiting for a server connection, and "sending" is time until the client has read the response.'
+      : 'Statement tracking is disabled. Set track_statements = 1 to see the most time-consuming statements.');
     table.box.hidden = !on && statements.length === 0;
     table.update(statements.map((statement) => ({ ...statement, allMs: databaseMs })));
   } catch {

@@ -11,13 +11,13 @@ internal static class HostMetrics
             "dcp.host.connection.limit",
             "{connection}",
             MetricType.Gauge,
-            "Connections to a database server at most (max_host_connections)."
+            "Connection limit of a database host (max_host_connections)."
         );
         MetricFamily used = new(
             "dcp.host.connection.count",
             "{connection}",
             MetricType.UpDownCounter,
-            "Connections to such a server, by database."
+            "Connections to a host with a limit, by database."
         );
         foreach (var host in hosts.All)
         {

@@ -17,23 +17,23 @@ internal static class PoolMetrics
             "db.client.connection.count",
             "{connection}",
             UpDownCounter,
-            "Servers that have logged in: idle ones, and those in use.",
+            "Established server connections, idle or in use.",
             By("db.client.connection.state", p => [("idle", p.Now.Idle + p.Now.Used), ("used", p.Now.InUse)])
         ),
-        new("db.client.connection.max", "{connection}", UpDownCounter, "Size of the pool; 0 is unlimited.", p =>
+        new("db.client.connection.max", "{connection}", UpDownCounter, "Pool size; 0 is unlimited.", p =>
             p.Pool.Size
         ),
         new("db.client.connection.idle.min", "{connection}", UpDownCounter, "min_pool_size.", p =>
             p.Pool.Settings.KeptServers
         ),
-        new("db.client.connection.pending_requests", "{request}", UpDownCounter, "Clients that wait for a server.", p =>
+        new("db.client.connection.pending_requests", "{request}", UpDownCounter, "Clients in the wait queue.", p =>
             p.Now.Waiting
         ),
         new(
             "dcp.server.count",
             "{connection}",
             UpDownCounter,
-            "Servers by state.",
+            "Server connections by state.",
             By("state", p =>
                 [
                     ("active", p.Now.Active),
@@ -50,127 +50,127 @@ internal static class PoolMetrics
             "dcp.pool.client.count",
             "{connection}",
             UpDownCounter,
-            "Clients that have logged in, by state.",
+            "Logged-in clients by state.",
             By("state", p => [("active", Math.Max(0, p.Pool.Clients - p.Now.Waiting)), ("waiting", p.Now.Waiting)])
         ),
-        new("dcp.pool.wait.max", "s", Gauge, "How long the first client in the queue has waited.", p => p.LongestWait),
+        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.LongestWait),
         new("dcp.pool.paused", "", Gauge, "1 while the database is paused.", p => p.IsPaused ? 1 : 0),
         new(
             "dcp.pool.size.best",
             "{connection}",
             Gauge,
-            "Best known size of a pool with auto. The size that it tries now is db.client.connection.max.",
+            "Best size so far with automatic sizing. The current size is db.client.connection.max.",
             p => p.Pool.Steering?.Controller.Center
         ),
-        new("dcp.pool.size.changes", "{change}", Counter, "How often the best size has changed.", p =>
+        new("dcp.pool.size.changes", "{change}", Counter, "Changes of the best size.", p =>
             p.Pool.Steering?.Changes
         ),
         new(
             "dcp.pool.size.pressure",
             "1",
             Gauge,
-            "What the database says of its load. From 1 on it is overloaded; 0 if it is not asked.",
+            "Database load score: 1 or more means overloaded; 0 if not polled.",
             p => p.Pool.Steering?.Signal.Pressure
         ),
-        new("dcp.pool.assignments", "{lease}", Counter, "Times that a client was given a server.", p =>
+        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p =>
             p.Sum.ServerAssignments
         ),
-        new("dcp.pool.transactions", "{transaction}", Counter, "Transactions that have ended.", p =>
+        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p =>
             p.Sum.Transactions
         ),
-        new("dcp.pool.queries", "{query}", Counter, "Queries that were answered.", p => p.Sum.Queries),
-        new("dcp.pool.client.parses", "{message}", Counter, "Statements that clients have prepared.", p =>
+        new("dcp.pool.queries", "{query}", Counter, "Completed queries.", p => p.Sum.Queries),
+        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p =>
             p.Sum.ClientParses
         ),
-        new("dcp.pool.server.parses", "{message}", Counter, "Statements that were prepared on a server.", p =>
+        new("dcp.pool.server.parses", "{message}", Counter, "Statements prepared on server connections.", p =>
             p.Sum.ServerParses
         ),
         new("dcp.pool.binds", "{message}", Counter, "Executions of prepared statements.", p => p.Sum.Binds),
-        new("dcp.pool.client.logins", "{login}", Counter, "Logins of clients.", p => p.Sum.ClientLogins),
+        new("dcp.pool.client.logins", "{login}", Counter, "Client logins.", p => p.Sum.ClientLogins),
         new(
             "dcp.pool.serialization.retries",
             "{statement}",
             Counter,
-            "Statements that were sent again after 40001 (retry_serialization).",
+            "Statement retries after SQLSTATE 40001 (retry_serialization).",
             p => p.Sum.Retries
         ),
-        new("dcp.pool.serialization.recovered", "{statement}", Counter, "Statements that succeeded after that.", p =>
+        new("dcp.pool.serialization.recovered", "{statement}", Counter, "Statements that succeeded on retry.", p =>
             p.Sum.RetriesSucceeded
         ),
         new(
             "dcp.pool.serialization.exhausted",
             "{statement}",
             Counter,
-            "40001 that clients got although the statement could have run again.",
+            "40001 errors returned to clients although the statement was retryable.",
             p => p.Sum.RetriesExhausted
         ),
         new(
             "dcp.pool.transaction.reruns",
             "{transaction}",
             Counter,
-            "Further runs of whole transactions after 40001 (retry_transactions).",
+            "Transaction retries after SQLSTATE 40001 (retry_transactions).",
             p => p.Sum.TransactionReruns
         ),
         new(
             "dcp.pool.transaction.recovered",
             "{transaction}",
             Counter,
-            "Transactions that were committed after a further run.",
+            "Transactions committed on retry.",
             p => p.Sum.TransactionsRecovered
         ),
         new(
             "dcp.pool.transaction.given_up",
             "{transaction}",
             Counter,
-            "Transactions whose clients got the 40001 after all.",
+            "Transactions that still failed with 40001.",
             p => p.Sum.TransactionsGivenUp
         ),
         new(
             "dcp.pool.sessions.moved",
             "{session}",
             Counter,
-            "Sessions that moved to another server, because theirs was to be closed (move_sessions).",
+            "Sessions moved off a server connection that was due to close (move_sessions).",
             p => p.Sum.SessionsMoved
         ),
-        new("dcp.pool.sessions.kept", "{session}", Counter, "Sessions that could not be moved then.", p =>
+        new("dcp.pool.sessions.kept", "{session}", Counter, "Sessions that could not be moved.", p =>
             p.Sum.SessionsKept
         ),
         new(
             "dcp.pool.reruns",
             "{request}",
             Counter,
-            "Requests that ran on another server, because the first one had not begun them (retry_drained).",
+            "Requests retried on another connection because they never started (retry_drained).",
             p => p.Sum.Reruns
         ),
         new(
             "dcp.pool.state.questions",
             "{question}",
             Counter,
-            "Times that dcp asked a server for its session's state.",
+            "Session state queries sent by dcp.",
             p => p.Sum.StateQuestions
         ),
         new(
             "dcp.pool.state.cleanings",
             "{cleaning}",
             Counter,
-            "Times that a server needed cleaning before the next client.",
+            "Server connection resets.",
             p => p.Sum.Cleanings
         ),
-        new("dcp.pool.state.restores", "{restore}", Counter, "Times that dcp gave a server its client's settings.", p =>
+        new("dcp.pool.state.restores", "{restore}", Counter, "Times that a client's settings were restored.", p =>
             p.Sum.Restores
         ),
         new(
             "dcp.pool.state.own_answers",
             "{request}",
             Counter,
-            "Resets and SETs that dcp answered without a server.",
+            "Resets and SETs that dcp answered itself.",
             p => p.Sum.OwnAnswers
         ),
         new(
             "dcp.pool.listen.notifications",
             "{notification}",
             Counter,
-            "Notifications that clients got from the connection that listens for all.",
+            "Notifications delivered to clients from the shared LISTEN connection.",
             p => p.Sum.Notifications
         ),
         new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Sum.Received),
@@ -179,42 +179,42 @@ internal static class PoolMetrics
             "dcp.pool.listen.channels",
             "{channel}",
             Gauge,
-            "Channels to which clients listen without a server of their own, each client counted.",
+            "Client subscriptions to channels on the shared LISTEN connection.",
             p => p.Sum.Subscriptions
         ),
         new(
             "dcp.client.login.duration",
             "s",
             Histogram,
-            "Logins of clients, from the connection to ReadyForQuery.",
+            "Client login time, from connecting to ReadyForQuery.",
             Of(LatencyKind.Login)
         ),
         new(
             "db.client.connection.wait_time",
             "s",
             Histogram,
-            "Time that clients waited for a server; one that was free at once counts as none.",
+            "Wait time for a server connection; 0 if one was idle.",
             Of(LatencyKind.Wait)
         ),
         new(
             "db.client.operation.duration",
             "s",
             Histogram,
-            "Queries on a server, until the end of the answer.",
+            "Query time on the server, until the response ends.",
             Of(LatencyKind.Server)
         ),
         new(
             "dcp.transaction.duration",
             "s",
             Histogram,
-            "Transactions as clients see them, the wait for a server included.",
+            "Transaction time as seen by clients, including wait time.",
             Of(LatencyKind.Total)
         ),
         new(
             "db.client.connection.create_time",
             "s",
             Histogram,
-            "Opening a server: connection, encryption and login.",
+            "Time to open a server connection, including encryption and login.",
             Of(LatencyKind.ServerLogin)
         ),
     ];

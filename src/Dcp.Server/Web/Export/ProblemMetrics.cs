@@ -11,7 +11,7 @@ internal static class ProblemMetrics
             "dcp.problem.count",
             "{problem}",
             MetricType.UpDownCounter,
-            "What is wrong on this host now, as SHOW PROBLEMS has it."
+            "Current problems, as listed by SHOW PROBLEMS."
         );
         foreach (var kind in Enum.GetValues<ProblemKind>())
             now.Add(problems.NowOf(kind), ("kind", kind.ToString().ToLowerInvariant()));
@@ -19,7 +19,7 @@ internal static class ProblemMetrics
             "dcp.log.lost",
             "{line}",
             MetricType.Counter,
-            "Lines of the log that could not be written."
+            "Log lines that could not be written."
         );
         lost.Add(problems.CountOf(ProblemKind.Log));
         return [now, lost];

@@ -14,7 +14,7 @@ internal static class ProcessMetrics
             "dcp.connection.closed",
             "{connection}",
             MetricType.Counter,
-            "Connections that were closed, by side and reason."
+            "Closed connections by side and reason."
         );
         foreach (var (side, reason, count) in host.Log.Closes.All)
             closed.Add(count, ("side", side.ToString().ToLowerInvariant()), ("reason", reason));
@@ -25,14 +25,14 @@ internal static class ProcessMetrics
                 "process.uptime",
                 "s",
                 MetricType.Gauge,
-                "Time since the start.",
+                "Time since startup.",
                 (clock.GetUtcNow() - control.StartedAt).TotalSeconds
             ),
             One(
                 "process.cpu.time",
                 "s",
                 MetricType.Counter,
-                "Time on a core, user and system.",
+                "User and system CPU time.",
                 Environment.CpuUsage.TotalTime.TotalSeconds
             ),
             One(
@@ -46,7 +46,7 @@ internal static class ProcessMetrics
                 "dcp.gc.pause.time",
                 "s",
                 MetricType.Counter,
-                "How long memory management has stopped the process.",
+                "Time spent in garbage collection pauses.",
                 GC.GetTotalPauseDuration().TotalSeconds
             ),
             One("dcp.reactor.count", "{thread}", MetricType.Gauge, "Event loops.", host.Reactors.Count),
@@ -54,16 +54,16 @@ internal static class ProcessMetrics
                 "dcp.client.count",
                 "{connection}",
                 MetricType.UpDownCounter,
-                "Clients that are connected, those in login included.",
+                "Connected clients, including those logging in.",
                 host.Clients
             ),
             One("dcp.client.limit", "{connection}", MetricType.Gauge, "max_client_conn.", host.Settings.MaxClientConn),
-            One("dcp.paused", "", MetricType.Gauge, "1 while everything is paused.", host.Pools.AllPaused ? 1 : 0),
+            One("dcp.paused", "", MetricType.Gauge, "1 while all databases are paused.", host.Pools.AllPaused ? 1 : 0),
             One(
                 "dcp.ready",
                 "",
                 MetricType.Gauge,
-                "1 while new clients are accepted: what /ready answers.",
+                "1 while /ready reports ready.",
                 control.IsShuttingDown || host.WhyNotReady is not null ? 0 : 1
             ),
             closed,

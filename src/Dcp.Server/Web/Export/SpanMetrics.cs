@@ -11,7 +11,7 @@ internal static class SpanMetrics
             "dcp.statement.spans",
             "{span}",
             MetricType.Counter,
-            "Statements that were sent to otlp_traces_endpoint, and those that it did not take."
+            "Statement spans sent to otlp_traces_endpoint or dropped."
         );
         sent.Add(spans.Sent, ("result", "sent"));
         sent.Add(spans.Lost, ("result", "lost"));

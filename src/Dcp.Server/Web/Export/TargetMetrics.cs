@@ -10,46 +10,46 @@ internal static class TargetMetrics
 {
     private static readonly Metric<FrontendSnapshot>[] s_ofFrontends =
     [
-        new("dcp.frontend.session.count", "{connection}", Gauge, "Clients of the frontend now.", f => f.Sessions),
+        new("dcp.frontend.session.count", "{connection}", Gauge, "Current client connections.", f => f.Sessions),
         new("dcp.frontend.session.limit", "{connection}", Gauge, "maxconn; 0 is unlimited.", f => f.Config.MaxConn),
-        new("dcp.frontend.queue.length", "{connection}", Gauge, "Clients of the frontend that wait for a target.", f =>
+        new("dcp.frontend.queue.length", "{connection}", Gauge, "Clients waiting for a backend server.", f =>
             f.Waiting
         ),
-        new("dcp.frontend.sessions", "{connection}", Counter, "Clients that have come.", f => f.Total),
+        new("dcp.frontend.sessions", "{connection}", Counter, "Total client connections.", f => f.Total),
         new("dcp.frontend.received", "By", Counter, "Bytes from clients.", f => f.Received),
         new("dcp.frontend.sent", "By", Counter, "Bytes to clients.", f => f.Sent),
-        new("dcp.frontend.denied", "{connection}", Counter, "Clients that were refused.", f => f.Denied),
-        new("dcp.frontend.errors", "{connection}", Counter, "Clients that got no target.", f => f.Failed),
-        new("dcp.frontend.retries", "{attempt}", Counter, "Attempts to connect after a first one that failed.", f =>
+        new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.Denied),
+        new("dcp.frontend.errors", "{connection}", Counter, "Clients that reached no server.", f => f.Failed),
+        new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f =>
             f.Retries
         ),
     ];
 
     private static readonly Metric<(Member Member, TimeProvider Clock)>[] s_ofTargets =
     [
-        new("dcp.target.up", "", Gauge, "1 while the target may be used.", t => t.Member.IsUp ? 1 : 0),
-        new("dcp.target.connection.count", "{connection}", Gauge, "Connections to the target now.", t =>
+        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsUp ? 1 : 0),
+        new("dcp.target.connection.count", "{connection}", Gauge, "Current connections to the target.", t =>
             t.Member.Active
         ),
-        new("dcp.target.weight", "", Gauge, "Weight at this moment, slow start included.", t =>
+        new("dcp.target.weight", "", Gauge, "Effective weight, including slow start.", t =>
             t.Member.Weight(t.Clock, t.Clock.GetTimestamp())
         ),
-        new("dcp.target.connections", "{connection}", Counter, "Connections that the target was chosen for.", t =>
+        new("dcp.target.connections", "{connection}", Counter, "Connections assigned to the target.", t =>
             t.Member.Chosen
         ),
-        new("dcp.target.connect_errors", "{attempt}", Counter, "Attempts to connect that failed.", t =>
+        new("dcp.target.connect_errors", "{attempt}", Counter, "Failed connection attempts.", t =>
             t.Member.ConnectErrors
         ),
-        new("dcp.target.check.failures", "{check}", Counter, "Checks that failed.", t =>
+        new("dcp.target.check.failures", "{check}", Counter, "Failed health checks.", t =>
             t.Member.Machine?.Report.Failures
         ),
-        new("dcp.target.downs", "{event}", Counter, "Times that the target was found down.", t =>
+        new("dcp.target.downs", "{event}", Counter, "Times that the target was marked down.", t =>
             t.Member.Machine?.Report.Downs
         ),
-        new("dcp.target.check.duration", "s", Gauge, "Duration of the last check.", t =>
+        new("dcp.target.check.duration", "s", Gauge, "Duration of the last health check.", t =>
             t.Member.Machine?.Report.Last?.Took.TotalSeconds
         ),
-        new("dcp.target.lag", "s", Gauge, "How far the standby is behind the primary, where that is measured.", t =>
+        new("dcp.target.lag", "s", Gauge, "Replication lag of the standby, if measured.", t =>
             t.Member.Freshness.Verdict.Lag?.TotalSeconds
         ),
     ];

@@ -27,7 +27,7 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
         if (!Enter())
         {
             await Reply
-                .TextAsync(context, StatusCodes.Status503ServiceUnavailable, "too many watch already\n")
+                .TextAsync(context, StatusCodes.Status503ServiceUnavailable, "too many open event streams\n")
                 .ConfigureAwait(false);
             return;
         }

@@ -38,7 +38,7 @@ internal static class OtlpResponse
             text = Encoding.UTF8.GetString(message);
         if (text.Length > LongestShown)
             text = text[..LongestShown];
-        var problem = $"{rejected} of the {what} were not taken{(text.Length > 0 ? $": {text}" : "")}";
+        var problem = $"{rejected} of the {what} were rejected{(text.Length > 0 ? $": {text}" : "")}";
         return new OtlpResult(rejected == 0 ? null : problem) { Rejected = rejected };
     }
 

@@ -51,7 +51,7 @@ internal sealed class OtlpSender(
     /// </summary>
     internal async Task RunAsync(Func<TimeSpan, CancellationToken, Task> send, CancellationToken stop)
     {
-        log.Note($"otlp: {what} are sent to {endpoint}");
+        log.Note($"otlp: sending {what} to {endpoint}");
         using PeriodicTimer timer = new(interval, clock);
         try
         {
@@ -86,9 +86,9 @@ internal sealed class OtlpSender(
 
         var next = _pause > interval ? _pause : interval;
         if (result.Problem is not null && _problem is null)
-            log.Warn($"otlp: {endpoint}: {result.Problem}; the next attempt is in {next.TotalSeconds:0.###} s");
+            log.Warn($"otlp: {endpoint}: {result.Problem}; retrying in {next.TotalSeconds:0.###} s");
         else if (result.Problem is null && _problem is not null)
-            log.Note($"otlp: {endpoint} takes {what} again");
+            log.Note($"otlp: {endpoint} is accepting {what} again");
         _problem = result.Problem;
         return result;
     }
@@ -99,7 +99,7 @@ internal sealed class OtlpSender(
 
     /// <summary>Reads a refusal. https://opentelemetry.io/docs/specs/otlp/#retryable-response-codes</summary>
     private OtlpResult Refusal(HttpResponseMessage response) =>
-        new($"answered {(int)response.StatusCode} {response.ReasonPhrase}")
+        new($"returned {(int)response.StatusCode} {response.ReasonPhrase}")
         {
             IsRetryable =
                 response.StatusCode
@@ -132,7 +132,7 @@ internal sealed class OtlpSender(
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return new OtlpResult($"no answer within {timeout.TotalSeconds:0.###} s");
+            return new OtlpResult($"no response within {timeout.TotalSeconds:0.###} s");
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
