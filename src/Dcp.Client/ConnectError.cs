@@ -11,7 +11,7 @@ public static class ConnectError
         {
             SocketError.TimedOut => "timed out",
             // The system's text for this error is about addresses of a network.
-            SocketError.AddressNotAvailable when target is UnixDomainSocketEndPoint => "there is no such socket",
+            SocketError.AddressNotAvailable when target is UnixDomainSocketEndPoint => "no such socket",
             _ => new SocketException((int)error).Message,
         };
 }

@@ -26,7 +26,7 @@ public static class Ping
             var (type, _) = await client.ReadLoginAsync(patience.Token).ConfigureAwait(false);
             return type is BackendCode.Authentication or BackendCode.NegotiateProtocolVersion
                 ? (Answer.Accepting, "")
-                : (Answer.None, "the answer is not PostgreSQL's");
+                : (Answer.None, "not a PostgreSQL response");
         }
         catch (ServerErrorException refusal)
         {
@@ -41,7 +41,7 @@ public static class Ping
         }
         catch (OperationCanceledException)
         {
-            return (Answer.None, $"no answer within {limit.TotalSeconds} s");
+            return (Answer.None, $"no response within {limit.TotalSeconds} s");
         }
     }
 }

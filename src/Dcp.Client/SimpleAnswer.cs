@@ -20,7 +20,7 @@ public sealed record SimpleAnswer(
     private Dictionary<string, string> ByColumn(string?[] row)
     {
         if (row.Length != Columns.Count)
-            throw new IOException("a row that does not fit its description");
+            throw new IOException("data row does not match its row description");
         Dictionary<string, string> values = [];
         for (var i = 0; i < row.Length; i++)
             values[Columns[i].Name] = row[i] ?? "";

@@ -243,19 +243,19 @@ public sealed class SimpleQueryClient : IDisposable
         {
             AssembleResult.Message => true,
             AssembleResult.NeedMore => false,
-            _ => throw new IOException("what came is no message of PostgreSQL's protocol"),
+            _ => throw new IOException("received data that is not a PostgreSQL message"),
         };
     }
 
     private static ErrorFields ReadFields(byte[] body) =>
         ErrorFields.TryParse(body, out var fields)
             ? fields!
-            : ErrorFields.Create("ERROR", "", "an error that cannot be read");
+            : ErrorFields.Create("ERROR", "", "malformed error response");
 
     private static List<FieldDescription> ReadColumns(byte[] body)
     {
         if (!RowDescriptionMessage.TryParse(body, out var message))
-            throw new IOException("a row description that cannot be read");
+            throw new IOException("malformed row description");
         List<FieldDescription> columns = [];
         foreach (var field in message)
             columns.Add(field);
@@ -265,7 +265,7 @@ public sealed class SimpleQueryClient : IDisposable
     private static string?[] ReadRow(byte[] body)
     {
         if (!DataRowMessage.TryParse(body, out var message))
-            throw new IOException("a row that cannot be read");
+            throw new IOException("malformed data row");
         return message.ToTexts();
     }
 }

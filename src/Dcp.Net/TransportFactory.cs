@@ -50,6 +50,6 @@ public static class TransportFactory
             "auto" => TransportKind.Auto,
             "io_uring" => TransportKind.IoUring,
             "sockets" => TransportKind.Sockets,
-            var other => throw new NotSupportedException($"{Variable}={other}: auto, io_uring or sockets is allowed"),
+            var other => throw new NotSupportedException($"{Variable}={other}: must be auto, io_uring or sockets"),
         };
 }

@@ -126,9 +126,9 @@ internal abstract class KernelListener<T> : Listener
             _complained = clock.GetTimestamp();
             var reason =
                 error == SocketError.TooManyOpenSockets
-                    ? $"has stopped: the limit of {FileLimit.Now()} open files is near, "
-                        + "and the rest is for servers; new clients wait until others leave"
-                    : $"failed: {error}; trying again every {BackOff.TotalMilliseconds:0} ms";
+                    ? $"has stopped: close to the limit of {FileLimit.Now()} open files, "
+                        + "and the rest are reserved for server connections; new clients wait until others disconnect"
+                    : $"failed: {error}; retrying every {BackOff.TotalMilliseconds:0} ms";
             _transport.Log?.Invoke($"accepting on {LocalEndPoint} {reason}");
         }
 
@@ -171,7 +171,7 @@ internal abstract class KernelListener<T> : Listener
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            _transport.Log?.Invoke($"the file of the Unix socket could not be removed: {exception.Message}");
+            _transport.Log?.Invoke($"could not remove the Unix socket file: {exception.Message}");
         }
     }
 

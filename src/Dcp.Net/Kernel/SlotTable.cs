@@ -24,7 +24,7 @@ internal sealed class SlotTable<T>(uint generation = 0)
         if (!_free.TryPop(out var index))
         {
             if (_used > IndexMask)
-                throw new InvalidOperationException("No slot is left on this reactor.");
+                throw new InvalidOperationException("No slot is left on this event loop.");
             if (_used == _slots.Length)
                 Array.Resize(ref _slots, _used * 2);
             index = _used++;

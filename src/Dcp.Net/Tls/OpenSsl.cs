@@ -325,7 +325,7 @@ internal static unsafe partial class OpenSsl
         NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => Find(name));
         return Find(Ssl) != 0 && Find(Crypto) != 0
             ? null
-            : $"TLS needs the system's OpenSSL: {Ssl}{s_versions[0]} cannot be loaded";
+            : $"TLS requires the system's OpenSSL: could not load {Ssl}{s_versions[0]}";
     }
 
     private static nint Find(string name)

@@ -40,7 +40,7 @@ internal sealed class PeerCheck(TlsCheck check, X509Certificate2Collection? auth
             return PeerVerdict.Good;
         return new PeerVerdict(
             TlsFailure.Name,
-            $"the certificate ({certificate.Subject}) is not for {host}",
+            $"the certificate ({certificate.Subject}) does not match host name {host}",
             PeerVerdict.WrongName
         );
     }

@@ -17,13 +17,13 @@ internal static class PemFile
         }
         catch (CryptographicException failure)
         {
-            problems.Add($"{file}: a certificate in it is damaged: {failure.Message}");
+            problems.Add($"{file}: contains an invalid certificate: {failure.Message}");
             return null;
         }
 
         if (certificates.Count > 0)
             return certificates;
-        problems.Add($"{file}: holds no certificate in PEM form");
+        problems.Add($"{file}: contains no certificate in PEM format");
         return null;
     }
 
@@ -42,13 +42,13 @@ internal static class PemFile
             || text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal)
         )
         {
-            problems.Add($"{keyFile}: the private key is encrypted; only an unencrypted one can be used");
+            problems.Add($"{keyFile}: the private key is encrypted; only unencrypted keys are supported");
             return null;
         }
 
         if (!text.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
         {
-            problems.Add($"{keyFile}: holds no private key in PEM form");
+            problems.Add($"{keyFile}: contains no private key in PEM format");
             return null;
         }
 
@@ -60,8 +60,8 @@ internal static class PemFile
         {
             problems.Add(
                 IsKey(certificate, text)
-                    ? $"{keyFile}: the private key does not belong to the certificate in {certificateFile}"
-                    : $"{keyFile}: the private key is damaged, or of another kind than the certificate in {certificateFile}"
+                    ? $"{keyFile}: the private key does not match the certificate in {certificateFile}"
+                    : $"{keyFile}: the private key is invalid or of the wrong type for {certificateFile}"
             );
             return null;
         }

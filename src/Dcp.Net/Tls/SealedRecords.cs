@@ -18,7 +18,7 @@ internal sealed class SealedRecords : TlsRecords
     /// <summary>The amount of data in a record, in bytes. Two records fill a large block.</summary>
     private const int Part = (16 * 1024) - TlsRecord.Header - 1 - TlsRecord.Tag;
 
-    private const string TooLong = "a record came that is too long";
+    private const string TooLong = "TLS record is too long";
 
     private const byte Alert = 21;
     private const byte Handshake = 22;
@@ -60,7 +60,7 @@ internal sealed class SealedRecords : TlsRecords
     internal static SealedRecords Of(TlsState state)
     {
         var suite = RecordSuite.Find(state.Suite)
-            ?? throw new NotSupportedException($"{state.Suite} is not known here");
+            ?? throw new NotSupportedException($"{state.Suite} is not supported");
         SealedRecords records = new(
             state.IsServer,
             new RecordKey(suite, state.ReadingSecret, seals: false, state.Opened),
@@ -86,7 +86,7 @@ internal sealed class SealedRecords : TlsRecords
         count = 0;
         var length = record.Length - TlsRecord.Header - TlsRecord.Tag;
         if (record[0] != Data)
-            return Refuse(TlsAlert.UnexpectedMessage, "a record came that is not encrypted", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received an unencrypted record", answer);
         if (record.Length > TlsRecord.Header + TlsRecord.MaxSealed)
             return Refuse(TlsAlert.RecordOverflow, TooLong, answer);
         if (length < 1 || !_reading.Open(record, target))
@@ -97,9 +97,9 @@ internal sealed class SealedRecords : TlsRecords
         // The type follows the content, and zeros may follow the type.
         var end = target[..length].LastIndexOfAnyExcept((byte)0);
         if (end < 0)
-            return Refuse(TlsAlert.UnexpectedMessage, "a record came that has no type", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received a record without a type", answer);
         if (target[end] == Data && _message.Length > 0)
-            return Refuse(TlsAlert.UnexpectedMessage, "data came within a message of the handshake", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received data inside a handshake message", answer);
         if (target[end] == Data && end > 0)
         {
             count = end;
@@ -108,22 +108,22 @@ internal sealed class SealedRecords : TlsRecords
         }
 
         if (IsIdleTalk(answer.Reactor))
-            return Refuse(TlsAlert.UnexpectedMessage, "too many records came without data", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received too many records without data", answer);
         if (target[end] != Data && end == 0)
-            return Refuse(TlsAlert.UnexpectedMessage, "an empty record came", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received an empty record", answer);
         return target[end] switch
         {
             Data => RecordContent.Nothing,
             Alert => ReadAlert(target[..end], answer),
             Handshake => ReadMessages(target[..end], answer),
-            _ => Refuse(TlsAlert.UnexpectedMessage, $"a record of type {target[end]} came", answer),
+            _ => Refuse(TlsAlert.UnexpectedMessage, $"unexpected record type {target[end]}", answer),
         };
     }
 
     internal override void Reject(ReadOnlySpan<byte> input, Connection answer) =>
         _ = Refuse(
             input is [Data, 3, ..] ? TlsAlert.RecordOverflow : TlsAlert.UnexpectedMessage,
-            "what came is not a TLS record",
+            "received data that is not a TLS record",
             answer
         );
 
@@ -165,7 +165,7 @@ internal sealed class SealedRecords : TlsRecords
         record[TlsRecord.Header + content.Length] = type;
         if (!_writing.Seal(record))
         {
-            Problem ??= "OpenSSL cannot encrypt a record";
+            Problem ??= "OpenSSL could not encrypt a record";
             return false;
         }
 
@@ -176,7 +176,7 @@ internal sealed class SealedRecords : TlsRecords
     private RecordContent ReadAlert(ReadOnlySpan<byte> alert, Connection answer)
     {
         if (alert.Length != 2)
-            return Refuse(TlsAlert.DecodeError, "an alert came that cannot be read", answer);
+            return Refuse(TlsAlert.DecodeError, "received a malformed alert", answer);
         if (alert[1] == TlsAlert.CloseNotify)
             return RecordContent.End;
         if (alert[1] == TlsAlert.UserCanceled)
@@ -207,12 +207,12 @@ internal sealed class SealedRecords : TlsRecords
         while (part.Length > 0)
         {
             if (part[0] != KeyUpdate && (_isServer || part[0] != NewSessionTicket))
-                return Refuse(TlsAlert.UnexpectedMessage, $"a message of type {part[0]} came", answer);
+                return Refuse(TlsAlert.UnexpectedMessage, $"unexpected message type {part[0]}", answer);
             if (part.Length < MessageHeader)
                 break;
             var length = MessageHeader + (part[1] << 16 | part[2] << 8 | part[3]);
             if (part[0] == KeyUpdate ? length != MessageHeader + 1 : length > LongestMessage)
-                return Refuse(TlsAlert.DecodeError, "a message came of a wrong length", answer);
+                return Refuse(TlsAlert.DecodeError, "invalid message length", answer);
             if (part.Length < length)
                 break;
             if (part[0] == KeyUpdate && Renew(part, answer) is { } end)
@@ -230,9 +230,9 @@ internal sealed class SealedRecords : TlsRecords
     private RecordContent? Renew(ReadOnlySpan<byte> update, Connection answer)
     {
         if (update.Length > MessageHeader + 1)
-            return Refuse(TlsAlert.UnexpectedMessage, "more came behind a KeyUpdate, with the old key", answer);
+            return Refuse(TlsAlert.UnexpectedMessage, "received data with the old key after KeyUpdate", answer);
         if (update[MessageHeader] > 1)
-            return Refuse(TlsAlert.IllegalParameter, "a KeyUpdate came that asks for something unknown", answer);
+            return Refuse(TlsAlert.IllegalParameter, "invalid KeyUpdate request", answer);
         _reading.Renew();
         if (update[MessageHeader] == 0 || _isEnded)
             return null;

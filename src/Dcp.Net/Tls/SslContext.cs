@@ -53,7 +53,7 @@ internal sealed unsafe class SslContext : SafeHandle
             return context;
         }
 
-        problems.Add($"OpenSSL refuses the settings of TLS: {OpenSsl.Problem() ?? "no reason given"}");
+        problems.Add($"OpenSSL rejected the TLS settings: {OpenSsl.Problem() ?? "no reason given"}");
         context.Dispose();
         return null;
     }

@@ -46,7 +46,7 @@ internal sealed unsafe class SslEngine : IDisposable
         _ssl = OpenSsl.New(context.DangerousGetHandle());
         GC.KeepAlive(context);
         if (_ssl == 0)
-            throw new InvalidOperationException("OpenSSL has no memory for a connection");
+            throw new InvalidOperationException("OpenSSL could not allocate a connection");
         var bio = OpenSsl.NewBio(s_bio.Value);
         OpenSsl.SetBioReady(bio, 1);
         OpenSsl.SetBio(_ssl, bio, bio);
@@ -238,7 +238,7 @@ internal sealed unsafe class SslEngine : IDisposable
 
     private bool? Fail()
     {
-        Problem = Verdict.Text ?? OpenSsl.Problem() ?? "TLS broke without a reason";
+        Problem = Verdict.Text ?? OpenSsl.Problem() ?? "unknown TLS error";
         return null;
     }
 
@@ -349,7 +349,7 @@ internal sealed unsafe class SslEngine : IDisposable
         {
             t_working!.Verdict = new PeerVerdict(
                 TlsFailure.Certificate,
-                $"the certificate cannot be checked: {exception.Message}",
+                $"could not verify the certificate: {exception.Message}",
                 PeerVerdict.UnknownIssuer
             );
             return 0;

@@ -124,12 +124,12 @@ public sealed class TlsConnection : WrappedConnection
         {
             _records.Reject(Inner.Input, Inner);
             Inner.Flush();
-            Fail(SocketError.ConnectionAborted, "what came is not a TLS record");
+            Fail(SocketError.ConnectionAborted, "received data that is not a TLS record");
         }
         else if (Inner.Error != SocketError.Success)
             DeliverFailure(Inner.Error);
         else if (Inner.InputEnded)
-            Fail(SocketError.ConnectionReset, "the other end closed without saying so (close_notify)");
+            Fail(SocketError.ConnectionReset, "peer closed the connection without close_notify");
         return _failure != SocketError.Success;
     }
 

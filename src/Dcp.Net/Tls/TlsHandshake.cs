@@ -110,11 +110,11 @@ internal sealed class TlsHandshake
         if (_inner.Error != SocketError.Success)
             return TlsResult.Failed(
                 TlsFailure.Closed,
-                $"the connection broke during the TLS handshake: {_inner.Error}"
+                $"the connection was lost during the TLS handshake: {_inner.Error}"
             );
         return _isForeign
-            ? TlsResult.Failed(TlsFailure.NotTls, "the other end does not speak TLS")
-            : TlsResult.Failed(TlsFailure.Closed, "the connection ended during the TLS handshake");
+            ? TlsResult.Failed(TlsFailure.NotTls, "the peer is not using TLS")
+            : TlsResult.Failed(TlsFailure.Closed, "the connection was closed during the TLS handshake");
     }
 
     private TlsResult Explain()
@@ -123,7 +123,7 @@ internal sealed class TlsHandshake
             return TlsResult.Failed(verdict.Failure, text);
         var problem = _engine.Problem!;
         if (problem.Contains(NoCertificate, StringComparison.Ordinal))
-            return TlsResult.Failed(TlsFailure.Certificate, "no certificate was shown");
+            return TlsResult.Failed(TlsFailure.Certificate, "no certificate was presented");
         return TlsResult.Failed(
             problem.Contains("alert", StringComparison.OrdinalIgnoreCase) ? TlsFailure.Alert : TlsFailure.Protocol,
             problem

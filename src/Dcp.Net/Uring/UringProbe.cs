@@ -50,11 +50,11 @@ internal static unsafe class UringProbe
         e.ErrorNumber switch
         {
             Errno.NotPermitted or Errno.AccessDenied =>
-                "io_uring is forbidden here (seccomp filter or kernel.io_uring_disabled)",
-            Errno.NoSystemCall => "the kernel has no io_uring, or a container's filter hides it",
+                "io_uring is not permitted (seccomp filter or kernel.io_uring_disabled)",
+            Errno.NoSystemCall => "the kernel has no io_uring, or a container's seccomp filter blocks it",
             Errno.Invalid or Errno.NotSupported =>
-                $"the kernel ({Environment.OSVersion.Version}) is too old for the kind of ring that is needed: 6.1 or later ({e.Message})",
-            Errno.NoMemory => $"not enough memory may be locked: raise the memlock limit ({e.Message})",
+                $"the kernel ({Environment.OSVersion.Version}) is too old: 6.1 or later is required ({e.Message})",
+            Errno.NoMemory => $"could not lock enough memory: raise the memlock limit ({e.Message})",
             _ => e.Message,
         };
 

@@ -251,8 +251,8 @@ internal sealed partial class PassSession
                     ErrorFields.Fatal(
                         SqlState.CannotConnectNow,
                         end == PassEnd.QueueTimeout
-                            ? $"no connection of frontend \"{_config.Name}\" became free in time (maxconn)"
-                            : $"no server of frontend \"{_config.Name}\" can be reached now"
+                            ? $"timed out in the queue of frontend \"{_config.Name}\" (maxconn)"
+                            : $"no server is available for frontend \"{_config.Name}\""
                     )
                 );
                 break;

@@ -43,7 +43,7 @@ internal sealed class ChangedFiles(Pooler pooler)
         if (_seen == _loaded || _seen != before)
             return;
         _loaded = _seen;
-        pooler.Log.Note("files of the configuration have changed, re-reading config");
+        pooler.Log.Note("configuration files have changed, re-reading config");
         pooler.Reload();
     }
 

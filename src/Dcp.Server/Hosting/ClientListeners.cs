@@ -86,7 +86,7 @@ internal sealed class ClientListeners(
             }
             else if (!_withoutFile.Add(name))
             {
-                log.Warn($"{name} was deleted: dcp makes it again");
+                log.Warn($"{name} was deleted, recreating it");
                 await listener.LeaveAsync();
                 Volatile.Write(ref _open, [.. _open.Where(other => other.Listener != listener)]);
                 _withoutFile.Remove(name);

@@ -87,7 +87,7 @@ internal static class DirectLogin
             }
             catch (OperationCanceledException)
             {
-                reason ??= $"{target}: no answer within {s_patience.TotalSeconds} s";
+                reason ??= $"{target}: no response within {s_patience.TotalSeconds} s";
             }
         }
 
@@ -144,7 +144,7 @@ internal static class DirectLogin
         if (answer[0] != (byte)'S')
             return settings.ServerTlsSslMode is SslMode.Allow or SslMode.Prefer
                 ? stream
-                : throw new IOException("the server has no TLS, and server_tls_sslmode requires it");
+                : throw new IOException("the server does not support TLS, but server_tls_sslmode requires it");
         SslStream encrypted = new(stream);
         try
         {

@@ -40,9 +40,9 @@ internal static class ForeignSecrets
             }
 
             if (unknown is [var first, ..])
-                problems.Note($"not all secrets of auth_file were compared: user \"{first.User}\": {first.Reason}");
+                problems.Note($"could not verify all secrets in auth_file: user \"{first.User}\": {first.Reason}");
             else if (secrets.Count > MostUsers)
-                problems.Note($"only {MostUsers} secrets of auth_file were compared");
+                problems.Note($"only {MostUsers} secrets in auth_file were verified");
         }
 
         return all.ToList();
@@ -58,8 +58,8 @@ internal static class ForeignSecrets
     private static void Report(DcpConfig config, string user, EntryProblems problems)
     {
         var text =
-            $"user \"{user}\" cannot log in: the database has no such role, or another SCRAM secret than auth_file; "
-            + "copy rolpassword from pg_authid, or use the plain password";
+            $"user \"{user}\" cannot log in: the role does not exist, or its SCRAM secret differs from auth_file; "
+            + "copy rolpassword from pg_authid, or use the plain-text password";
         // Users of the console often have no role in the database. Others may be meant for another entry.
         if (LoginCheck.IsOfConsole(config, user))
             problems.Note(text);

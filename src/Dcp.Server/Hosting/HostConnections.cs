@@ -29,7 +29,7 @@ internal static class HostConnections
                 continue;
             var (allowed, reason) = asks ? await AskAsync(config, group) : (null, null);
             if (reason is not null)
-                Add(ProblemSeverity.Note, $"cannot ask {group.Name} for its max_connections: {reason}");
+                Add(ProblemSeverity.Note, $"could not read max_connections from {group.Name}: {reason}");
             var pools = group.CountPools(config);
             var limit = group.LimitOf(config.Pooler);
             var most = limit > 0 && (pools is null || pools > limit) ? limit : pools;
@@ -37,14 +37,14 @@ internal static class HostConnections
                 continue;
             var count = most?.ToString(CultureInfo.InvariantCulture) ?? "any number of";
             var entries = group.Entries.Count == 1 ? "1 entry" : $"{group.Entries.Count} entries";
-            var text = $"{group.Name}: the pools of {entries} may open {count} connections, with one user for each";
+            var text = $"{group.Name}: the pools of {entries} may open {count} connections, assuming one user each";
             if (allowed is { } known)
                 Add(ProblemSeverity.Warning, $"{text}; the server allows {known}: set max_host_connections = {known}");
             else
                 Add(
                     ProblemSeverity.Note,
                     $"{text}; if the server's max_connections is lower, set max_host_connections"
-                        + " ('dcp check --ask' asks the server)"
+                        + " ('dcp check --ask' queries the server)"
                 );
 
             void Add(ProblemSeverity severity, string message) =>
@@ -63,7 +63,7 @@ internal static class HostConnections
         );
         return answer?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var allowed)
             ? (allowed, null)
-            : (null, reason ?? "its answer is not a number");
+            : (null, reason ?? "the result is not a number");
 
         bool HasPassword(DatabaseConfig entry) =>
             entry.User is { } user

@@ -27,7 +27,7 @@ internal sealed class HostLosses(ClientListeners clients, OwnListeners own, Func
             _ = log.Problems.Add(
                 ProblemKind.Files,
                 OpenFiles,
-                $"the limit of {FileLimit.Now()} open files is near: new clients wait until others leave"
+                $"close to the limit of {FileLimit.Now()} open files: new clients wait until others disconnect"
             );
 
         // Not on the reactor, because the system may block on another process that listens at a socket's path.

@@ -91,7 +91,7 @@ internal static class ListenAddresses
         endPoint is UnixDomainSocketEndPoint
         && Path.GetDirectoryName(endPoint.ToString()) is { Length: > 0 } directory
         && !Directory.Exists(directory)
-            ? $"there is no directory {directory}"
+            ? $"directory {directory} does not exist"
             : exception.Message;
 
     private static async Task<IEnumerable<IPAddress>> ResolveAsync(string name, LostAddresses lost)

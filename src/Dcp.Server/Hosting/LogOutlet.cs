@@ -59,7 +59,7 @@ internal sealed class LogOutlet : IDisposable
             }
         }
 
-        Lose($"{Name} takes no more lines of the log");
+        Lose($"{Name} is not accepting log lines");
     }
 
     /// <summary>Opens the file again, and waits a short time for that.</summary>
@@ -157,7 +157,7 @@ internal sealed class LogOutlet : IDisposable
             _isTroubled = true;
             if (_target.IsOpen)
             {
-                var text = $"{exception.Message}; the log stays in the old file until that works";
+                var text = $"{exception.Message}; logging continues in the old file until then";
                 _office.Lost(this, text, 0);
                 TryWrite(_office.Line(text));
             }

@@ -70,7 +70,7 @@ internal sealed class LoginCheck(DcpConfig config)
         }
 
         if (first is not null && asker is null)
-            Fail(entry, _users.Length > 1 ? $"{first}; the other users of auth_file fail too" : first);
+            Fail(entry, _users.Length > 1 ? $"{first}; the other users in auth_file fail too" : first);
         else if (first is null)
             // The users are unknown, and any answer shows that a host is there.
             await TryAsync(entry, asker ?? "dcp");
@@ -177,7 +177,7 @@ internal sealed class LoginCheck(DcpConfig config)
     private string ReasonOf(Outcome outcome, string user) =>
         !outcome.LacksPassword ? outcome.Reason!
         : config.Secrets.Find(user) is { IsEmpty: false }
-            ? "its hash does not fit the database's method; use the plain password"
+            ? "its password hash does not match the database's authentication method; use the plain-text password"
         : $"no password for {user}; add it to auth_file";
 
     private void Fail(DatabaseConfig entry, string text)

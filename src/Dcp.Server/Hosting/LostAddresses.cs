@@ -68,7 +68,7 @@ internal sealed class LostAddresses(bool isStrict, bool isTakeover, Action<strin
     {
         Missing.Add(subject);
         _ = Problems?.Add(ProblemKind.Listen, subject, text);
-        Add(error, text, Problems is null ? "" : "; dcp tries again every second");
+        Add(error, text, Problems is null ? "" : "; retrying every second");
     }
 
     /// <summary>Throws if no address is left to listen on.</summary>

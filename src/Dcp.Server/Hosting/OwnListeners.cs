@@ -87,7 +87,7 @@ internal sealed class OwnListeners(Transport transport, FrontendSet frontends, S
                     .ToArray()
             )
             {
-                Log.Warn($"{listener.LocalEndPoint} was deleted: dcp makes it again");
+                Log.Warn($"{listener.LocalEndPoint} was deleted, recreating it");
                 await listener.LeaveAsync();
                 hasClosed = owner.Listeners.Remove(listener);
             }

@@ -59,7 +59,7 @@ internal sealed class PageCare(IPoolerControl control, TimeProvider clock)
         catch (IOException exception) when (!isRequired)
         {
             if (Log.Problems.Add(ProblemKind.Listen, Subject, exception.Message))
-                Log.Warn($"{exception.Message}; dcp tries again every second");
+                Log.Warn($"{exception.Message}; retrying every second");
         }
     }
 

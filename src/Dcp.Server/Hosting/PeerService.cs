@@ -115,7 +115,7 @@ internal sealed class PeerService(SessionHost host, Transport transport)
                 return;
             Volatile.Write(ref _quietUntil, reactor.Now + reactor.ToTicks(s_warningInterval));
             host.Log.Warn(
-                $"refused a request from {from} at peer_port: check that all peers have the same peer_key_file"
+                $"rejected a request from {from} on peer_port: check that all peers have the same peer_key_file"
             );
         }
         finally

@@ -117,7 +117,7 @@ internal sealed class PidFile : IDisposable
         }
         catch (DirectoryNotFoundException e)
         {
-            throw new IOException($"pidfile {path}: there is no such directory", e);
+            throw new IOException($"pidfile {path}: directory does not exist", e);
         }
         catch (UnauthorizedAccessException e)
         {

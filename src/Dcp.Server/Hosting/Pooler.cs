@@ -127,7 +127,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             ("statistics", _console.Care),
             ("pools", pools.Care),
             ("diagnoses", Diagnoses.Care),
-            ("databases that are to be dropped", wanted.Care),
+            ("databases to be dropped", wanted.Care),
             ("frontends", Frontends.Care),
             ("memory", LookAfterMemory),
             ("addresses and open files", () => care.Look(transport.Reactors[0])),
@@ -240,13 +240,13 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             var hasOthers = !config.ClusterNodes.SequenceEqual(nodes);
             if (hasOthers && (_cluster is null || config.ClusterSize == 0))
             {
-                Log.Warn("[cluster] was added or removed: that needs a restart");
+                Log.Warn("[cluster] was added or removed, which requires a restart");
                 hasOthers = false;
                 config = config with { ClusterNodes = nodes };
             }
 
             foreach (var setting in SettingsTable.Held(Host.Settings, config.Pooler))
-                Log.Warn($"{setting.Name} has changed: that needs a restart");
+                Log.Warn($"{setting.Name} has changed, which requires a restart");
             var unusable = Apply(ConfigLoader.Reloaded(Host.Catalog.Config, config));
             foreach (var text in unusable)
                 Log.Error(text);
@@ -407,7 +407,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             }
             catch (Exception exception)
             {
-                Log.Error($"looking after {what} failed: {exception}");
+                Log.Error($"maintenance of {what} failed: {exception}");
             }
         }
 

@@ -18,9 +18,9 @@ internal static class RefusedConfig
         _ = log.Problems.Add(
             ProblemKind.Config,
             file,
-            $"the configuration was not reloaded, the one before is still in use: {errors[0]}{more}"
+            $"the configuration was not reloaded, and the previous one is still in use: {errors[0]}{more}"
         );
-        log.Error($"configuration not reloaded: {Plural.Of(errors.Length, "error")}; the one before is still in use");
+        log.Error($"configuration not reloaded: {Plural.Of(errors.Length, "error")}; the previous one is still in use");
         return problems;
     }
 }

@@ -44,7 +44,7 @@ internal static class RowSecurityCheck
     {
         var begun = await client.QueryAsync(Begin, cancellation);
         if (begun.Rows is not [[var text]] || !int.TryParse(text, CultureInfo.InvariantCulture, out var processId))
-            throw new IOException("the database does not name its process");
+            throw new IOException("the database did not return a process ID");
         var fault = await TryNamesAsync(client, identity, processId, cancellation);
         var findings = await client.QueryAsync(TenantRights.Question, cancellation);
         if (fault is not null)
@@ -68,11 +68,11 @@ internal static class RowSecurityCheck
         try
         {
             if (await NameOfAsync(signed.ValueFor(processId)) != name)
-                return $"dcp_client.name() rejects dcp's names: it must read {identity.Setting}, and have the key of "
+                return $"dcp_client.name() rejects dcp's names: it must read {identity.Setting} and use the key in "
                     + identity.Key!.File;
             return await NameOfAsync(signed.ValueFor(processId + 1)) is null
                 ? null
-                : "dcp_client.name() accepts a name with a wrong signature";
+                : "dcp_client.name() accepts a name with an invalid signature";
         }
         catch (ServerErrorException error)
         {

@@ -13,6 +13,6 @@ internal static class ShutdownText
             ShutdownMode.WaitForClients when clients > 0 => $"waiting for {Plural.Of(clients, "client")} to disconnect",
             ShutdownMode.WaitForServers when servers > 0 => $"waiting for {Plural.Of(servers, "server")} in use",
             _ when clients > 0 => $"disconnecting {Plural.Of(clients, "client")}",
-            _ => "no client is connected",
+            _ => "no clients are connected",
         };
 }

@@ -11,7 +11,8 @@ namespace Dcp.Server.Hosting;
 internal static class StartChecks
 {
     internal const string SocketOnlyText =
-        "dcp listens on its Unix socket only; set listen_addr = 127.0.0.1 for TCP, or an empty listen_addr if that is meant";
+        "dcp listens on its Unix socket only; set listen_addr = 127.0.0.1 for TCP, "
+        + "or an empty listen_addr if this is intended";
 
     /// <summary>
     /// The position to report that databases cannot be reached by TCP, if that is not explicitly configured; null if

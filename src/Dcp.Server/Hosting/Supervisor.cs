@@ -110,14 +110,14 @@ internal sealed partial class Supervisor(
             if (shortLives >= MostShortLives)
             {
                 logger.LogError(
-                    "supervisor: dcp ended {Count} times right after its start (exit code {Code}), giving up",
+                    "supervisor: dcp exited {Count} times right after startup (exit code {Code}), giving up",
                     shortLives,
                     code
                 );
                 return code;
             }
 
-            logger.LogWarning("supervisor: dcp ended with exit code {Code}, starting it again", code);
+            logger.LogWarning("supervisor: dcp exited with code {Code}, restarting it", code);
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class Supervisor(
             var isStopped = !end.IsCompleted && IsStopped(process.Id);
             if (isStopped && wasStopped)
             {
-                logger.LogWarning("supervisor: dcp was stopped by a signal, letting it continue");
+                logger.LogWarning("supervisor: dcp was stopped by a signal, resuming it");
                 _ = Kill(process.Id, Continue);
             }
 

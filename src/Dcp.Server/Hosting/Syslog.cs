@@ -46,7 +46,7 @@ internal sealed class Syslog(string ident, string facility) : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            return "the process is ending";
+            return "the process is exiting";
         }
     }
 

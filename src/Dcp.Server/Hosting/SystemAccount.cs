@@ -21,7 +21,7 @@ internal static partial class SystemAccount
             return;
         if (SetGroups(user, groupId) != 0 || SetGroup(groupId) != 0 || SetUser(userId) != 0)
             throw new IOException(
-                $"user \"{user}\": the process could not change to it: {Marshal.GetLastPInvokeErrorMessage()}"
+                $"user \"{user}\": could not switch to this user: {Marshal.GetLastPInvokeErrorMessage()}"
             );
     }
 
@@ -34,7 +34,7 @@ internal static partial class SystemAccount
             record => ids = (IdAt(record + UserIdOffset), IdAt(record + GroupIdOffset))
         )
             ? ids
-            : throw new IOException($"user \"{user}\": there is no such user of the system");
+            : throw new IOException($"user \"{user}\": no such operating system user");
     }
 
     /// <exception cref="IOException">The group does not exist.</exception>
@@ -46,7 +46,7 @@ internal static partial class SystemAccount
             record => id = IdAt(record + UserIdOffset)
         )
             ? id
-            : throw new IOException($"unix_socket_group \"{group}\": there is no such group of the system");
+            : throw new IOException($"unix_socket_group \"{group}\": no such operating system group");
     }
 
     private static uint IdAt(nint address) => (uint)Marshal.ReadInt32(address);

@@ -108,7 +108,7 @@ internal static class TenantRights
                 break;
             case "key":
                 problems.Error(
-                    $"tenants can get at the signing key in {names}: revoke their rights, and make a new key"
+                    $"tenants can access the signing key in {names}: revoke their privileges and generate a new key"
                 );
                 break;
             case "owner":
@@ -124,7 +124,7 @@ internal static class TenantRights
                 problems.Warning($"any grant would expose the key: ALTER TABLE {names} ENABLE ROW LEVEL SECURITY");
                 break;
             case "view":
-                problems.Warning($"policies do not apply through {names}: set security_invoker, or revoke the view");
+                problems.Warning($"policies do not apply through {names}: set security_invoker, or revoke access");
                 break;
             case "create":
                 problems.Warning($"tenants can create objects that others use: revoke CREATE on {names}");

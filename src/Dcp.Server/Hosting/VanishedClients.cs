@@ -12,7 +12,7 @@ namespace Dcp.Server.Hosting;
 internal static class VanishedClients
 {
     internal const string Remedy =
-        "tcp_keepidle = 60, tcp_keepintvl = 10, tcp_keepcnt = 3 and tcp_user_timeout = 90000 make that 90 seconds";
+        "tcp_keepidle = 60, tcp_keepintvl = 10, tcp_keepcnt = 3 and tcp_user_timeout = 90000 reduce that to 90 seconds";
 
     /// <summary>Time within which locks must be free again; no advice is given then.</summary>
     private static readonly TimeSpan s_bearable = TimeSpan.FromMinutes(10);
@@ -33,12 +33,12 @@ internal static class VanishedClients
             "tcp_keepidle",
             config.Written.GetValueOrDefault("listen_addr", new Position(file, 0))
         );
-        var time = kept == TimeSpan.MaxValue ? "until dcp ends" : $"for {Text(kept)}";
+        var time = kept == TimeSpan.MaxValue ? "until dcp exits" : $"for {Text(kept)}";
         yield return new ConfigProblem(
             ProblemSeverity.Note,
             at.File,
             at.Line,
-            $"a client that vanishes in a transaction keeps its server and its locks {time}; {Remedy}"
+            $"a client that becomes unreachable in a transaction holds its server connection and locks {time}; {Remedy}"
         );
     }
 

@@ -77,7 +77,7 @@ internal sealed partial class ListenHub
         ) ?? await ServerQuery.RunAsync(next, $"NOTIFY {mark},'{token}'");
         var isDone = error is null && nextHasPassed && await UntilAsync(old, () => oldHasPassed);
         if (!isDone)
-            old.Pool.Discard(next, error?.Message ?? "could not take over listening");
+            old.Pool.Discard(next, error?.Message ?? "could not move the LISTEN connection");
         foreach (var body in isDone ? first : behind)
             Hear(body);
         _mail.Send();

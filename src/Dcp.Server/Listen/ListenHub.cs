@@ -94,7 +94,7 @@ internal sealed partial class ListenHub
 
     private async Task RunAsync(Pool pool)
     {
-        var reason = "no connection to listen with";
+        var reason = "could not connect";
         try
         {
             if (_failedAt is { } failed && Reactor.Elapsed(failed, Reactor.Clock.GetTimestamp()) < s_retry)
@@ -280,7 +280,7 @@ internal sealed partial class ListenHub
             subscription.Reactor.Post(() =>
                 subscription.End(
                     SqlState.AdminShutdown,
-                    $"the connection that listens to notifications has ended ({reason}): some may be missing"
+                    $"the shared LISTEN connection was closed ({reason}): notifications may have been lost"
                 )
             );
         }

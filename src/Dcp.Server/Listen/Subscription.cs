@@ -309,6 +309,6 @@ internal sealed class Subscription(Signal signal, Counters counters)
     {
         _bytes += notice.Message.Length;
         if (_bytes > MostBytes)
-            End(SqlState.ProgramLimitExceeded, "too many notifications wait for the client, which does not take them");
+            End(SqlState.ProgramLimitExceeded, "too many notifications are queued for this client");
     }
 }

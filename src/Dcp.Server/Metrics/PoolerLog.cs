@@ -119,7 +119,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(EventId = 5, Level = LogLevel.Warning, Message = "{Who} server login failed: {Reason}")]
     internal partial void ServerLoginFailed(string who, string reason);
 
-    [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "{Who} the database says at login: {Text}")]
+    [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "{Who} notice from the database at login: {Text}")]
     internal partial void ServerNotice(string who, string text);
 
     [LoggerMessage(EventId = 13, Level = LogLevel.Warning, Message = "{Who} login failed: {Reason}")]
@@ -137,15 +137,15 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(
         EventId = 60,
         Level = LogLevel.Warning,
-        Message = "{Who} cannot read the database's catalogue, so every session is cleaned after use: {Reason}"
+        Message = "{Who} could not read the system catalogs, so every session is reset after use: {Reason}"
     )]
     internal partial void CatalogueUnknown(string who, string reason);
 
     [LoggerMessage(
         EventId = 140,
         Level = LogLevel.Warning,
-        Message = "{Who} the database refuses dcp's question about a session ({Reason}), so such clients keep their "
-            + "servers. With transaction_state = ignore, dcp asks nothing."
+        Message = "{Who} the database rejected dcp's session state query ({Reason}), so affected clients stay "
+            + "pinned. With transaction_state = ignore, dcp does not send this query."
     )]
     internal partial void QuestionRefused(string who, string reason);
 
@@ -234,42 +234,42 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(EventId = 64, Level = LogLevel.Information, Message = "database \"{Name}\" is reachable again")]
     private partial void LogDatabaseBack(string name);
 
-    [LoggerMessage(EventId = 43, Level = LogLevel.Warning, Message = "server {Who} is {State}, says its agent")]
+    [LoggerMessage(EventId = 43, Level = LogLevel.Warning, Message = "server {Who} is {State} (agent check)")]
     internal partial void TargetByAgent(string who, string state);
 
     [LoggerMessage(
         EventId = 45,
         Level = LogLevel.Warning,
-        Message = "server {Who} is {State}, as it says itself: {Reason}. {Connections} connections"
+        Message = "server {Who} is {State} by its own report: {Reason}. {Connections} connections"
     )]
     internal partial void TargetLeaving(string who, string state, string reason, int connections);
 
     [LoggerMessage(
         EventId = 46,
         Level = LogLevel.Information,
-        Message = "{Who} has joined the cluster, which lists it"
+        Message = "{Who} has joined the cluster's node list"
     )]
     internal partial void NodeJoined(string who);
 
     [LoggerMessage(
         EventId = 47,
         Level = LogLevel.Warning,
-        Message = "{Who} has left the cluster's list. {Connections} connections"
+        Message = "{Who} has left the cluster's node list. {Connections} connections"
     )]
     internal partial void NodeLeft(string who, int connections);
 
     [LoggerMessage(
         EventId = 48,
         Level = LogLevel.Warning,
-        Message = "the nodes of {Database} are not known, those that were are used: {Problem}"
+        Message = "could not list the nodes of {Database}, using the last known list: {Problem}"
     )]
     internal partial void NodeListUnknown(string database, string problem);
 
     [LoggerMessage(
         EventId = 49,
         Level = LogLevel.Information,
-        Message = "{Database} is CockroachDB, as its servers say: with flavor=cockroachdb dcp would follow "
-            + "its nodes' readiness too"
+        Message = "{Database} appears to be CockroachDB: set flavor=cockroachdb so that dcp also checks "
+            + "node readiness"
     )]
     internal partial void IsCockroach(string database);
 
@@ -296,13 +296,13 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     );
 #pragma warning restore SYSLIB1015
 
-    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "{Who} closed by an internal error")]
+    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "{Who} closed because of an internal error")]
     internal partial void InternalError(Exception exception, string who);
 
     [LoggerMessage(
         EventId = 62,
         Level = LogLevel.Information,
-        Message = "{Client} stays with its server, which is to be closed: {Reason}"
+        Message = "{Client} could not be moved off a server connection that is due to close: {Reason}"
     )]
     internal partial void SessionCannotMove(string client, string reason);
 }

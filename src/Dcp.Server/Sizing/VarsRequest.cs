@@ -57,7 +57,7 @@ internal static class VarsRequest
             page.Feed(line.Connection.Input);
             line.Connection.Consume(line.Connection.Input.Length);
             if (length > Longest)
-                return (null, CheckResult.Fail("L7RSP", "the page has no end"));
+                return (null, CheckResult.Fail("L7RSP", "incomplete HTTP response"));
             if (!last)
                 continue;
             return line.IsOver || length == 0 ? (null, line.Silence("L7")) : (page, null);

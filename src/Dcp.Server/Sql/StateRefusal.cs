@@ -9,23 +9,23 @@ internal static class StateRefusal
 {
     private static readonly (StateEffects Effect, string Word, string What, string Instead)[] s_kinds =
     [
-        (StateEffects.Settings, "settings", "SET of a session", "SET LOCAL or set_config(..., true) in a transaction"),
+        (StateEffects.Settings, "settings", "session-level SET", "SET LOCAL or set_config(..., true) in a transaction"),
         (
             StateEffects.HiddenName,
             "custom setting",
-            "set_config of a session",
+            "session-level set_config",
             "set_config(..., true) in a transaction"
         ),
-        (StateEffects.Listens, "listen", "LISTEN", "a connection that is not pooled"),
+        (StateEffects.Listens, "listen", "LISTEN", "a direct connection"),
         (StateEffects.Prepares, "prepared", "PREPARE", "the driver's prepared statements"),
-        (StateEffects.Temporary, "temporary table", "a temporary table", "a table that is not temporary"),
-        (StateEffects.Locks, "advisory lock", "an advisory lock of a session", "pg_advisory_xact_lock"),
+        (StateEffects.Temporary, "temporary table", "a temporary table", "a regular table"),
+        (StateEffects.Locks, "advisory lock", "a session-level advisory lock", "pg_advisory_xact_lock"),
         (StateEffects.Cursors, "cursor with hold", "a cursor WITH HOLD", "a cursor WITHOUT HOLD in a transaction"),
         (
             StateEffects.Keeps,
             "function",
-            "a function that changes the session until its end",
-            "a connection that is not pooled"
+            "a function that changes the session permanently",
+            "a direct connection"
         ),
     ];
 
@@ -35,9 +35,9 @@ internal static class StateRefusal
         return ErrorFields.Create(
             "ERROR",
             SqlState.FeatureNotSupported,
-            $"{what} is refused: servers are shared by clients (transaction_state = refuse)",
-            "It would hold for whichever clients get the server afterwards, and not for this one.",
-            $"Use {instead}, or have transaction_state = follow or pin for this database or user "
+            $"{what} is not allowed on a shared server connection (transaction_state = refuse)",
+            "It would affect the next clients that use the server connection instead of this one.",
+            $"Use {instead}, or set transaction_state = follow or pin for this database or user "
                 + "in dcp's configuration."
         );
     }

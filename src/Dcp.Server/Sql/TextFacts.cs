@@ -15,10 +15,10 @@ internal readonly record struct TextFacts(
 )
 {
     /// <summary>The facts of a text that is too long to be read.</summary>
-    internal static TextFacts Unread { get; } = Doubted("is too long to be read");
+    internal static TextFacts Unread { get; } = Doubted("is too long to analyze");
 
     /// <summary>The facts of a function call message.</summary>
-    internal static TextFacts OfFunctionCall { get; } = Doubted("calls a function by its number");
+    internal static TextFacts OfFunctionCall { get; } = Doubted("calls a function by OID");
 
     internal StateEffects All => Effects | Indirect;
 

@@ -15,5 +15,5 @@ internal static class StatementLimits
     internal static readonly string TooLong = $"prepared statement is longer than {Longest >> 20} MB";
 
     internal static readonly string TooMuch =
-        $"prepared statements of this client need more than {MostMemory >> 20} MB";
+        $"this client's prepared statements exceed {MostMemory >> 20} MB";
 }

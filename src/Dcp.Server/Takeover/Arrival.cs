@@ -113,8 +113,8 @@ internal sealed class Arrival : IArrival
                 case TransferKind.Hello:
                     if (reader.Number() != Departure.Version)
                         throw new IOException(
-                            "the running process is of another version, which describes its clients "
-                                + "otherwise: end it by SHUTDOWN WAIT_FOR_CLIENTS instead"
+                            "the running process is a different version with an incompatible "
+                                + "handover format: stop it with SHUTDOWN WAIT_FOR_CLIENTS instead"
                         );
                     ProcessId = (int)reader.Number();
                     break;
@@ -131,17 +131,17 @@ internal sealed class Arrival : IArrival
                     _ = _link.Receive();
                     return false;
                 case TransferKind.Error:
-                    throw new IOException($"the running process refuses to be taken over: {TextOf(message.Body)}");
+                    throw new IOException($"the running process rejected the takeover: {TextOf(message.Body)}");
             }
         }
 
-        throw new IOException("the running process ended while it was being taken over");
+        throw new IOException("the running process exited during the takeover");
     }
 
     private static string TextOf(byte[] error) =>
         Dcp.Wire.ErrorFields.TryParse(error, out var fields) && fields is not null
             ? fields.Message
-            : "an error that cannot be read";
+            : "malformed error response";
 
     private void AdoptAll()
     {
@@ -204,7 +204,7 @@ internal sealed class Arrival : IArrival
         error ??= await Cleaning.RunAsync(server);
         if (error is not null || await ServerLogin.RunConnectQueryAsync(server, s_forgetLimit) is not null)
         {
-            server.Pool.Discard(server, $"could not be cleaned: {error?.Message ?? "connect_query failed"}");
+            server.Pool.Discard(server, $"could not be reset: {error?.Message ?? "connect_query failed"}");
             return;
         }
 

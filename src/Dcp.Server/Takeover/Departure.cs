@@ -146,7 +146,7 @@ internal sealed class Departure : IDeparture, IDisposable
             return;
         }
 
-        Log.Note("the process that asked to take over is gone; nothing has changed");
+        Log.Note("the process that requested the takeover has disconnected; nothing has changed");
         _abandoned();
     }
 
@@ -175,7 +175,7 @@ internal sealed class Departure : IDeparture, IDisposable
 
     private void Begin(bool knowsTls)
     {
-        Log.Note("another process takes over");
+        Log.Note("another process is taking over");
         _began = _host.Reactors[0].Clock.GetTimestamp();
         new Thread(SendAll) { Name = "dcp-departure-send", IsBackground = true }.Start();
         _host.Pools.DepartsWithTls = knowsTls;
@@ -222,7 +222,7 @@ internal sealed class Departure : IDeparture, IDisposable
         // The new process opens its own servers on standbys when it knows which of them it may use.
         if (pool.Database.Main is not null)
         {
-            pool.CloseAll("another process takes over");
+            pool.CloseAll("another process is taking over");
             return;
         }
 
@@ -235,7 +235,7 @@ internal sealed class Departure : IDeparture, IDisposable
         // The other process would take the server for clean.
         if (server is { Dirt: not Dirt.None, IsUsable: true } && await Cleaning.RunAsync(server) is { } error)
         {
-            server.Pool.Discard(server, $"session could not be cleaned: {error.Message}");
+            server.Pool.Discard(server, $"session could not be reset: {error.Message}");
             return;
         }
 

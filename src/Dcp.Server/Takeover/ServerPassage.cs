@@ -109,7 +109,7 @@ internal sealed record ServerPassage(
             server.SequencesOf = ServerConnection.SeveralClients;
         server.Member = member;
         if (member is null)
-            server.CloseNeeded = "its host is not configured any more";
+            server.CloseNeeded = "host removed from the configuration";
         pool.Adopt(server);
         return server;
     }

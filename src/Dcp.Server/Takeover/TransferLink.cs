@@ -56,7 +56,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
             return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) + 1 - HeaderSize;
         if (length is < 0 or > LargestMessage)
-            throw new InvalidDataException("the process that is taken over has sent what cannot be read");
+            throw new InvalidDataException("received malformed data from the old process");
         _last = new byte[length];
         return TryFill(_last) ? new TransferMessage((TransferKind)header[0], _last) : null;
     }
@@ -68,7 +68,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
     internal int NextDescriptor()
     {
         if (_descriptors.Count == 0)
-            throw new InvalidDataException("the process that is taken over has sent no socket where one is due");
+            throw new InvalidDataException("the old process did not send an expected socket");
         var descriptor = _descriptors[0];
         _descriptors.RemoveAt(0);
         return descriptor;

@@ -49,5 +49,5 @@ internal ref struct TransferReader(ReadOnlySpan<byte> input)
         return pairs;
     }
 
-    private static InvalidDataException Broken() => new("the process that is taken over has sent what cannot be read");
+    private static InvalidDataException Broken() => new("received malformed data from the old process");
 }

@@ -27,7 +27,7 @@ internal sealed record CheckAccess(
         // dcp has no password, or only a hash that the target's method cannot use.
         var message = failure.Reason is null
             ? failure.Message
-            : $"user \"{Credentials.User}\" needs a plain password: set check_password";
+            : $"user \"{Credentials.User}\" needs a plain-text password: set check_password";
         return Refused(failure.ServerError, failure.ServerError?.Message ?? message);
     }
 

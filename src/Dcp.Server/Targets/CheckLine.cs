@@ -110,8 +110,8 @@ internal sealed class CheckLine : IDisposable
     /// <summary>The result if the connection has ended or the time is over.</summary>
     internal CheckResult Silence(string layer) =>
         IsOver
-            ? CheckResult.Fail($"{layer}TOUT", "no answer in time")
-            : CheckResult.Fail($"{layer}RSP", "connection closed without an answer");
+            ? CheckResult.Fail($"{layer}TOUT", "response timed out")
+            : CheckResult.Fail($"{layer}RSP", "connection closed without a response");
 
     public void Dispose()
     {

@@ -79,14 +79,14 @@ internal sealed class CheckSession : IDisposable
         {
             var result = _assembler.Next(_line.Connection.Input, out var consumed, out var type, out var body);
             if (result is not (AssembleResult.Message or AssembleResult.NeedMore))
-                return (rows, CheckResult.Fail("L7RSP", "not a PostgreSQL answer"));
+                return (rows, CheckResult.Fail("L7RSP", "not a PostgreSQL response"));
             var code = result == AssembleResult.Message ? (BackendCode)type : default;
             if (code == BackendCode.DataRow && rows.Count < MostRows && DataRowMessage.TryParse(body, out var row))
                 rows.Add(row.ToTexts());
             else if (code == BackendCode.ErrorResponse)
                 failure ??= CheckResult.Fail(
                     "L7STS",
-                    ErrorFields.TryParse(body, out var error) ? error!.Message : "an error"
+                    ErrorFields.TryParse(body, out var error) ? error!.Message : "malformed error"
                 );
             _line.Connection.Consume(consumed);
             if (code == BackendCode.ReadyForQuery)

@@ -29,7 +29,7 @@ internal readonly record struct Fate(FateKind Kind, string Reason = "")
     internal const string Unwanted = "target is drained";
     private const string Late = "standby is too far behind (max_lag)";
     private const string Down = "target is down";
-    private const string WrongRole = "target is not what target_session_attrs asks for";
+    private const string WrongRole = "host does not match target_session_attrs";
 
     /// <param name="all">All hosts of the database, including this one.</param>
     /// <param name="attrs">The role that a host must have.</param>

@@ -82,7 +82,7 @@ internal sealed class Resolver(
         catch (TimeoutException)
         {
             _late[name] = true;
-            Failed(name, "no answer from DNS");
+            Failed(name, "no response from DNS");
         }
     }
 

@@ -12,11 +12,12 @@ internal static class TargetLog
         var successor = member.Successor;
         if (successor is not null && !ReferenceEquals(successor, member.LoggedSuccessor))
             log.Warn(
-                $"server {set.Name}/{member.Name} says that it is the primary{On(member)}, but {successor.Name} has taken its place{On(successor)}: it gets no connections"
+                $"server {set.Name}/{member.Name} claims to be the primary{On(member)}, "
+                    + $"but {successor.Name} has replaced it{On(successor)}: it gets no connections"
             );
         member.LoggedSuccessor = successor;
         if (successor is null && before is { } old && member.Role is { } now && old.InRecovery != now.InRecovery)
-            log.Note($"server {set.Name}/{member.Name} is a {now.Word} now{On(member)}");
+            log.Note($"server {set.Name}/{member.Name} is now a {now.Word}{On(member)}");
     }
 
     private static string On(Member member) =>

@@ -164,11 +164,11 @@ internal sealed partial class TargetSet
         if (!member.Entry.Check.Method.IsReadiness)
         {
             if (_members.Length > 1)
-                Failed(member, "said goodbye");
+                Failed(member, "announced shutdown");
             return;
         }
 
-        if (!Leaving(member, true, "said goodbye"))
+        if (!Leaving(member, true, "announced shutdown"))
             return;
         member.Checks?.Hurry();
         _services.Changed?.Invoke(member);

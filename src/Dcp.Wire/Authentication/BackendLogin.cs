@@ -142,7 +142,7 @@ public sealed partial class BackendLogin
             return Malformed((byte)BackendCode.NegotiateProtocolVersion);
         // Negotiation only lowers the version. A newer one than requested is not supported.
         if (StartupCode.Major(message!.Version) != 3 || message.Version > Version)
-            return Fail("the server chose a protocol version that was not asked for");
+            return Fail("the server chose a protocol version that was not requested");
         Version = message.Version;
         UnknownOptions = message.UnknownOptions;
         return LoginStep.Continue;

@@ -15,7 +15,7 @@ namespace Dcp.Wire.Authentication;
 public sealed class FrontendLogin
 {
     /// <summary>For the log, because no password can succeed.</summary>
-    private const string Md5Alone = "the user's stored secret is an md5 hash, which SCRAM cannot use";
+    private const string Md5Alone = "the user's stored secret is an MD5 hash, which SCRAM cannot use";
 
     private readonly LoginMethod _method;
     private readonly string _user;
@@ -112,7 +112,7 @@ public sealed class FrontendLogin
         if (_expected is Expected.Nothing or Expected.Ended)
             throw new InvalidOperationException("No message is expected.");
         if (type != (byte)FrontendCode.Password)
-            return Fail("expected password response", "another message came", SqlState.ProtocolViolation);
+            return Fail("expected password response", "unexpected message", SqlState.ProtocolViolation);
         return _expected switch
         {
             Expected.Password => CheckPassword(body),

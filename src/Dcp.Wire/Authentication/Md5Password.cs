@@ -53,7 +53,7 @@ public static class Md5Password
         catch (CryptographicException exception)
         {
             throw new CryptographicException(
-                "this host does not allow MD5, as in FIPS mode; give the user a SCRAM secret",
+                "MD5 is disabled on this host (for example by FIPS mode); give the user a SCRAM secret",
                 exception
             );
         }

@@ -154,7 +154,7 @@ public sealed class ScramClient
         )
             return "malformed SCRAM message (invalid iteration count)";
         if (iterations > MaxIterations)
-            return $"the server asks for {iterations} iterations, at most {MaxIterations} are done";
+            return $"the server requested {iterations} iterations, but the maximum is {MaxIterations}";
         return text.AtEnd ? null : "malformed SCRAM message (garbage at end of server-first-message)";
     }
 

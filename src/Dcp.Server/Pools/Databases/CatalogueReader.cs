@@ -259,7 +259,7 @@ internal sealed class CatalogueReader
             return null;
 
         if (_last is null or { Graph: not null })
-            server.Pool.Set.Log.CatalogueUnknown(server.LogName, error?.Message ?? "unexpected answer");
+            server.Pool.Set.Log.CatalogueUnknown(server.LogName, error?.Message ?? "unexpected response");
 
         return Keep(new Catalogue(null, null, declarations));
     }

@@ -12,7 +12,7 @@ internal static class DatabaseTargets
     /// <summary>The user name of a check, if neither check_user nor a forced user is set.</summary>
     private const string CheckUser = "dcp";
 
-    private const string AddressGone = "the host's name has another address";
+    private const string AddressGone = "host address changed";
 
     /// <summary>Creates the targets of a database. Their checks begin now, if the entry asks for them.</summary>
     internal static TargetSet Create(PoolSet pools, Database database)

@@ -274,7 +274,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         }
         catch (Exception exception)
         {
-            log.Error($"looking after the pool {pool.Database.Name}/{pool.User.Name} failed: {exception}");
+            log.Error($"maintenance of pool {pool.Database.Name}/{pool.User.Name} failed: {exception}");
         }
     }
 

@@ -64,7 +64,7 @@ internal static class ShortageCare
             return;
         var isNew = targets.ShortSince is null;
         targets.ShortSince ??= first;
-        var clients = waiting == 1 ? "client waits" : "clients wait";
+        var clients = waiting == 1 ? "client waiting" : "clients waiting";
         var text = $"{database.Name}: {missing}, {waiting} {clients}, {Seconds(clock, targets.ShortSince.Value)} s";
         if (pools.Log.Problems.Add(ProblemKind.Hosts, database.Name, text, isNew ? 1 : 0))
             pools.Log.Warn(text);
@@ -75,7 +75,7 @@ internal static class ShortageCare
         targets.ShortSince = null;
         if (pools.Log.Problems.End(ProblemKind.Hosts, database.Name))
             pools.Log.Warn(
-                $"{database.Name}: clients have a host again, after {Seconds(pools.Reactors[0].Clock, since)} s"
+                $"{database.Name}: a host is available again after {Seconds(pools.Reactors[0].Clock, since)} s"
             );
     }
 

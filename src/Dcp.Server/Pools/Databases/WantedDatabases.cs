@@ -45,7 +45,7 @@ internal sealed class WantedDatabases(PoolSet pools)
             .GroupBy(pool => string.Join(',', pool.Database.Config.Targets))
             .ToArray();
         if (unused.Length > 0)
-            _ = pools.Log.WatchAsync(AskAsync(unused), "databases that are wanted");
+            _ = pools.Log.WatchAsync(AskAsync(unused), "databases to be dropped");
     }
 
     private bool IsFree(Pool pool) =>
@@ -68,7 +68,7 @@ internal sealed class WantedDatabases(PoolSet pools)
                         wanted.Contains(pool.Database.Config.DbName) && IsFree(pool) && HasNoClient(pool.Database)
                     )
                 )
-                    pool.CloseAll("the database is to be dropped, renamed or copied");
+                    pool.CloseAll("the database is about to be dropped, renamed or copied");
             }
         }
         finally
@@ -90,7 +90,7 @@ internal sealed class WantedDatabases(PoolSet pools)
             : await ServerQuery.AskAsync(server, Question, s_longestAnswer);
         if (!server.IsUsable)
         {
-            pool.Discard(server, "server was not ready after a question");
+            pool.Discard(server, "server was not ready after an internal query");
             return [];
         }
 

@@ -58,8 +58,8 @@ internal static class Audit
         else
         {
             var text =
-                $"{name}: the audit found state that a client left unnoticed, and removed it: {string.Join(", ", found)}. "
-                + "Check harmless_functions, and functions that were just changed outside dcp.";
+                $"{name}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", found)}. "
+                + "Check harmless_functions and any functions recently changed outside dcp.";
             pool.Set.Log.Problems.Add(ProblemKind.Audit, name, text);
             pool.Set.Log.Warn(text);
         }

@@ -74,7 +74,7 @@ internal static class Cleaning
             : audits ? await Audit.RunAsync(server)
             : null;
         if (error is not null)
-            pool.Discard(server, $"session could not be cleaned: {error.Message}");
+            pool.Discard(server, $"session could not be reset: {error.Message}");
         else if (pool.Database.Effects.IsDue(pool, server.Reactor.Now) && !await pool.Database.Effects.AskAsync(server))
             pool.Discard(server, "not in sync");
         else

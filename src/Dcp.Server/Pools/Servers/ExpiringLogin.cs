@@ -65,13 +65,13 @@ internal static class ExpiringLogin
         if (source.File is { } file)
             return UserFile.Of(file, user) is { } own
                 ? s_files.RunAsync(() => Read(own))
-                : Task.FromResult(PasswordAnswer.Failed("the user's name cannot be part of a file's name"));
+                : Task.FromResult(PasswordAnswer.Failed("the user name is not valid in a file name"));
         return CommandWords.Fill(source.Command!, target, entry.DbName, user) is { } words
             ? pools.Passwords.GetAsync(source, words, $"{database.Name}/{user}", refused)
             : Task.FromResult(
                 PasswordAnswer.Failed(
-                    "the user's name cannot be part of password_command",
-                    $"allowed are {CommandWords.AllowedInUser}"
+                    "the user name is not valid in password_command",
+                    $"allowed characters are {CommandWords.AllowedInUser}"
                 )
             );
     }
@@ -86,7 +86,7 @@ internal static class ExpiringLogin
             var text = new char[UserList.LongestSecret + 2];
             var password = new string(text, 0, reader.ReadBlock(text)).TrimEnd('\n', '\r');
             return password.Length is 0 or > UserList.LongestSecret || password.AsSpan().ContainsAny('\n', '\r', '\0')
-                ? PasswordAnswer.Failed("password_file does not have one line with a password", file)
+                ? PasswordAnswer.Failed("password_file must contain one line with a password", file)
                 : new PasswordAnswer(password);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -66,7 +66,7 @@ internal sealed class FailedLogins(Problems problems, TimeProvider clock)
             Add(
                 subject,
                 $"{subject} fails, so clients cannot log in: {problem}.",
-                "Correct auth_query or the rights of auth_user. 'dcp check --ask' tries it."
+                "Correct auth_query or the privileges of auth_user. Test it with 'dcp check --ask'."
             );
     }
 
@@ -87,10 +87,10 @@ internal sealed class FailedLogins(Problems problems, TimeProvider clock)
 
         Add(
             Clients,
-            $"clients cannot log in: {error.Message}. The last one was {who}.",
+            $"clients cannot log in: {error.Message}. The most recent was {who}.",
             error.SqlState is ['2', '8', ..]
-                ? "Check the client's user and password."
-                : "'dcp help messages' says what to do."
+                ? "Check the client's user name and password."
+                : "See 'dcp help messages'."
         );
     }
 

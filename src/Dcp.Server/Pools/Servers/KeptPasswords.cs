@@ -77,13 +77,13 @@ internal sealed class KeptPasswords(
 
         if (answer.Password is null)
         {
-            var text = $"no new password for {subject}: {answer.Detail}";
+            var text = $"could not refresh the password for {subject}: {answer.Detail}";
             if (log.Problems.Add(ProblemKind.Password, subject, text))
                 log.Warn(text);
         }
         else if (log.Problems.End(ProblemKind.Password, subject))
         {
-            log.Note($"there is a new password for {subject} again");
+            log.Note($"the password for {subject} was refreshed");
         }
 
         return answer;

@@ -85,7 +85,7 @@ internal static partial class PasswordCommand
         var password = output.TrimEnd('\n', '\r');
         var said = ForLog(complaint, output);
         if (status != 0)
-            return PasswordAnswer.Failed($"{name} ended with status {status}", said);
+            return PasswordAnswer.Failed($"{name} exited with status {status}", said);
         if (password.Length == 0)
             return PasswordAnswer.Failed($"{name} printed nothing", said);
         if (password.AsSpan().ContainsAny('\n', '\r', '\0'))
@@ -104,7 +104,7 @@ internal static partial class PasswordCommand
         var lines = complaint.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         // A trace (sh -x) has the values of variables, also those that were never printed.
         if (lines.Any(line => line.StartsWith('+')))
-            return "its standard error is a shell's trace, which may have passwords";
+            return "standard error omitted: it is a shell trace, which may contain passwords";
         var line = lines.FirstOrDefault() ?? "";
         var text = line.ToCharArray();
         for (var i = 0; i + ShortestPiece <= line.Length; i++)

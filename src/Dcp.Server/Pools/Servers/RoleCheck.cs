@@ -22,7 +22,7 @@ internal static class RoleCheck
         HostInquiry inquiry = new(question => AskAsync(server, question, time.Left));
         var asksTimeline = !member.HidesTimeline && targets.Members.Count > 1 && !server.IsCockroach;
         if (await inquiry.RunAsync(server.Welcome, asksRole: true, asksTimeline) is not { } facts)
-            return Drop(server, "could not find out whether the server takes writes");
+            return Drop(server, "could not determine whether the server is writable");
         member.HidesTimeline |= inquiry.HidesTimeline;
         var role = facts.Role;
         DatabaseTargets.Learn(server.Pool.Set, server.Pool.Database, member, facts);
@@ -34,7 +34,7 @@ internal static class RoleCheck
                 : role.Satisfies(attrs);
         return fits
             ? null
-            : Drop(server, $"server is a {role.Word}, not what target_session_attrs asks for", isOther: true);
+            : Drop(server, $"server is a {role.Word}, which does not match target_session_attrs", isOther: true);
 
         bool MayBeStandby(Member other) =>
             !ReferenceEquals(other, member) && other.IsOpen && other.Role is null or { InRecovery: true };

@@ -18,7 +18,7 @@ internal static class ServerConnector
     /// <summary>The error for clients. The log has the details of the certificate.</summary>
     private static readonly PoolError s_wrongCertificate = new(
         SqlState.ConnectionFailure,
-        "the certificate of the database's host failed verification"
+        "could not verify the certificate of the database host"
     );
 
     /// <summary>
@@ -80,7 +80,7 @@ internal static class ServerConnector
         connection.Abort();
         if (answer == Silence)
             return Failed("connect timeout") with { Away = true };
-        return Failed(answer == 'N' ? "server does not support TLS" : "server did not answer the request for TLS");
+        return Failed(answer == 'N' ? "server does not support TLS" : "server did not respond to the SSL request");
     }
 
     private static async Task<OpenedServer> ShakeAsync(
@@ -100,7 +100,7 @@ internal static class ServerConnector
             if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
                 return new OpenedServer(encrypted, TlsNames.Of(encrypted), "");
             encrypted.Abort();
-            return Failed("server took direct TLS without PostgreSQL's name in it (ALPN)");
+            return Failed("server accepted direct TLS without ALPN protocol negotiation");
         }
 
         return secured.Failure switch
@@ -151,12 +151,12 @@ internal static class ServerConnector
     /// <summary>The error after the database has refused the user's certificate. It concerns only this user.</summary>
     /// <param name="alert">From <see cref="TlsAlert.OfCertificate"/>.</param>
     internal static PoolError RefusedCertificate(string user, string alert) =>
-        new(SqlState.InvalidAuthorization, $"the database refused the TLS certificate of user \"{user}\": {alert}");
+        new(SqlState.InvalidAuthorization, $"the database rejected the TLS certificate of user \"{user}\": {alert}");
 
     /// <summary>The client's error has only the names of the files. The log has their paths.</summary>
     private static OpenedServer NoCertificate(string user, IReadOnlyList<string> problems)
     {
-        const string what = "no TLS certificate to show to the database as user";
+        const string what = "no usable TLS client certificate for user";
         var brief = problems.Select(text =>
             string.Join(' ', text.Split(' ').Select(word => word.StartsWith('/') ? Path.GetFileName(word) : word))
         );

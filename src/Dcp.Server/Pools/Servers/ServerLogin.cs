@@ -32,13 +32,13 @@ internal static partial class ServerLogin
         var target = member.Entry.Target;
         if (member.EndPoint is not { } endPoint)
             return target.Host.Length == 0
-                ? Away("its entry has no host") with
+                ? Away("the database entry has no host") with
                 {
-                    NoConnection = "its entry has no host",
+                    NoConnection = "the database entry has no host",
                 }
                 : Away($"server DNS lookup failed: {target.Host}") with
                 {
-                    NoConnection = "no address for this name",
+                    NoConnection = "could not resolve host name",
                 };
         return server.Pool.Database.Config.PasswordSource.IsSet
             ? await ExpiringLogin.RunAsync(server, target, credentials =>
@@ -109,7 +109,7 @@ internal static partial class ServerLogin
         if (failure is null)
             await LocalityProbe.LearnAsync(server, member, time.Left);
         if (failure is null && !server.IsUsable)
-            failure = Away("server was not ready after its login");
+            failure = Away("server was not ready after login");
         if (failure is not null)
             connection.Abort();
 
@@ -224,7 +224,7 @@ internal static partial class ServerLogin
             return null;
 
         // The next server need not ask again, so clients do not see this error.
-        return Away("server was not ready after its login");
+        return Away("server was not ready after login");
     }
 
     /// <summary>
@@ -271,11 +271,11 @@ internal static partial class ServerLogin
     /// </summary>
     private static LoginFailed RefusedWordlessly(ServerConnection server)
     {
-        const string what = "closed without a word";
+        const string what = "connection closed without a response";
         return Refused(
             server,
             ServerConnector.RefusedCertificate(server.Pool.User.Name, what),
-            $"TLS certificate of the user not taken: {what}"
+            $"TLS client certificate rejected: {what}"
         );
     }
 
@@ -337,7 +337,7 @@ internal static partial class ServerLogin
         // The client would otherwise take it for the answer to its own password.
         var detail =
             failure.ServerError?.SqlState == SqlState.InvalidPassword
-                ? "The database said this to dcp, which has another password for this user than the database."
+                ? "The database rejected dcp's password for this user. Check auth_file or the database entry."
                 : MissingPassword(server, failure);
         return new LoginFailed(new PoolError(failure.SqlState, message, detail), !passing)
         {

@@ -29,7 +29,7 @@ internal sealed class UserCertificates(TlsClient others, string certificate, str
     internal TlsLoaded<TlsClient> Load(string user, DateTimeOffset now)
     {
         if (UserFile.Of(certificate, user) is not { } file)
-            return Wrong($"its name cannot be part of a file's name: allowed are {UserFile.Allowed}");
+            return Wrong($"the user name is not valid in a file name: allowed characters are {UserFile.Allowed}");
         var keyFile = key is null ? null : UserFile.Of(key, user);
         if (KeyFile.WhyTooOpen(keyFile ?? file) is { } open)
             return Wrong(open);
@@ -37,9 +37,9 @@ internal sealed class UserCertificates(TlsClient others, string certificate, str
         if (loaded.Value is not { Validity: { } validity } client)
             return loaded;
         if (now < validity.From)
-            return Wrong($"{file}: is not valid before {Format(validity.From)}");
+            return Wrong($"{file}: not valid before {Format(validity.From)}");
         if (now >= validity.To)
-            return Wrong($"{file}: has expired at {Format(validity.To)}");
+            return Wrong($"{file}: expired at {Format(validity.To)}");
         _loaded[user] = client;
         return loaded;
     }

@@ -87,7 +87,7 @@ internal struct FactsBuilder
         FactsBuilder facts = new() { _names = names, Rules = rules };
         facts.ReadTypes(sql[end..]);
         if ((rules & SqlRules.Unsure) != 0 && (text.Contains((byte)'\\') || !Ascii.IsValid(text)))
-            facts.Add(StateEffects.Unknown, "follows a change of the rules for strings");
+            facts.Add(StateEffects.Unknown, "follows a change to how string literals are parsed");
 
         StatementReader.ReadAll(text, ref facts);
         return facts.Build(text);
@@ -109,7 +109,7 @@ internal struct FactsBuilder
     {
         if (Depth == Deepest || (_code += code.Length) > MostCode)
         {
-            Add(StateEffects.Unknown, "has more code than dcp reads");
+            Add(StateEffects.Unknown, "has too much code to analyze");
             return;
         }
 
@@ -194,7 +194,7 @@ internal struct FactsBuilder
             return;
         }
 
-        Add(StateEffects.Unknown, _isWhyUnknown ? null : $"calls {name.Name}, which dcp does not know yet", true);
+        Add(StateEffects.Unknown, _isWhyUnknown ? null : $"calls {name.Name}, which dcp has not analyzed yet", true);
         Traits |= TextTraits.Primary | TextTraits.Draws;
         if ((_unknown ??= []).Count < Most)
             _unknown.Add(key);
@@ -216,7 +216,7 @@ internal struct FactsBuilder
         _mayReset |= step.Kind is StepKind.Reset or StepKind.ResetAll or StepKind.DiscardAll;
         if ((_steps ??= []).Count == Most)
         {
-            Add(StateEffects.Unknown | StateEffects.Rescopes, "has too many statements about its session");
+            Add(StateEffects.Unknown | StateEffects.Rescopes, "has too many statements that change the session");
             return;
         }
 
@@ -240,7 +240,7 @@ internal struct FactsBuilder
 
         var hasRoom = name is not null && _names?.Custom?.Add(name) != false;
         if (!hasRoom)
-            Add(StateEffects.Settings | StateEffects.HiddenName, "sets a setting whose name dcp cannot follow");
+            Add(StateEffects.Settings | StateEffects.HiddenName, "sets a setting whose name dcp cannot determine");
         else if (isSeed)
             Add(StateEffects.Unsure, "sets the seed of random()");
         else if (IsOwn)

@@ -63,7 +63,7 @@ internal static class SchemaReader
             effects |= StateEffects.Unknown;
 
         facts.HasDefined |= (effects & StateEffects.Unknown) != 0;
-        facts.Add(effects & ~(StateEffects.Keeps | StateEffects.HiddenName), "defines code with effects", true);
+        facts.Add(effects & ~(StateEffects.Keeps | StateEffects.HiddenName), "defines code with side effects", true);
 
         // Later texts must learn of the effects of a temporary object too.
         if ((isTemporary || isInTemp) && effects == StateEffects.None)
@@ -197,6 +197,6 @@ internal static class SchemaReader
         if ((isSql || isPlpgsql) && body.TryGetText(out var code))
             facts.ReadCode(code, isSql ? null : RoutineArguments.None);
         else if (isSql || isPlpgsql || !isDeclaredHarmless)
-            facts.Add(StateEffects.Unknown, "defines a function that dcp cannot read");
+            facts.Add(StateEffects.Unknown, "defines a function that dcp cannot analyze");
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal readonly ref struct Skeleton
 {
-    internal const string Why = "runs EXECUTE with a text that dcp cannot foresee";
+    internal const string Why = "runs EXECUTE with SQL that dcp cannot predict";
 
     /// <summary>Stands for any name, or part of one. UTF8 does not use this byte.</summary>
     private const byte Hole = 0xFF;

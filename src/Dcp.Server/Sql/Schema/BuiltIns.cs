@@ -94,7 +94,7 @@ internal sealed partial class BuiltIns
                 ? new(
                     StateEffects.Unknown | StateEffects.Lasts | StateEffects.Keeps,
                     Volatile,
-                    "changes the session for good"
+                    "changes the session permanently"
                 )
             : s_lasting.Contains(extension)
                 ? new(StateEffects.Unknown | StateEffects.Lasts, Volatile, $"is part of {extension}")

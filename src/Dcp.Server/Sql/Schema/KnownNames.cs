@@ -81,7 +81,7 @@ internal sealed class KnownNames
     internal static KnownNames Unread(CustomNames custom)
     {
         NameEffect all = new(StateEffects.Unknown, TextTraits.Primary | TextTraits.Draws, "dcp has not read");
-        Dictionary<ulong, NameEffect> effects = new() { [NameKey.Everything] = all.By("depends on the catalogue") };
+        Dictionary<ulong, NameEffect> effects = new() { [NameKey.Everything] = all.By("depends on the catalog") };
         foreach (var (name, extension) in BuiltIns.Lasting)
             effects[NameKey.Of(name)] = BuiltIns.Declared(name, true, "", extension).By($"calls {name}");
 

@@ -88,7 +88,7 @@ internal sealed class SchemaRows
 
         (NameEffect, ulong[])? Body(string language, string? source, string? names, string? types) =>
             language is not ("sql" or "plpgsql") ? null
-            : source is null ? (new NameEffect(StateEffects.Unknown, does: "is too long to be read"), [])
+            : source is null ? (new NameEffect(StateEffects.Unknown, does: "is too long to analyze"), [])
             : bodies.TryGetValue((source, names, types, language), out var known) ? known
             : bodies[(source, names, types, language)] = FactsBuilder.ReadFunction(
                 Encoding.UTF8.GetBytes(source),

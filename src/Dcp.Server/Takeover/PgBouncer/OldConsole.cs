@@ -27,7 +27,7 @@ internal sealed class OldConsole : IDisposable
     {
         if (settings.UnixSocketDir.Length == 0)
             throw new IOException(
-                "cannot take over: unix_socket_dir is empty, and the running process can be asked over its Unix socket only"
+                "cannot take over: unix_socket_dir is empty, and an online restart requires the Unix socket"
             );
         var path = Target.SocketPathOf(settings.UnixSocketDir, settings.ListenPort);
         var endPoint = SimpleQuerySettings.SocketOf(path);
@@ -54,7 +54,7 @@ internal sealed class OldConsole : IDisposable
         {
             channel.Dispose();
             throw new IOException(
-                $"cannot take over: the process that listens at {path} belongs to another user of the system ({owner})"
+                $"cannot take over: the process listening on {path} belongs to another system user ({owner})"
             );
         }
 
@@ -74,7 +74,7 @@ internal sealed class OldConsole : IDisposable
         catch (Exception exception) when (exception is IOException or ServerErrorException)
         {
             throw new IOException(
-                $"the running process does not let us in: {exception.Message}; it can be taken over by the system's user that it runs as"
+                $"the running process rejected the login: {exception.Message}; run dcp as the same system user"
             );
         }
     }
@@ -110,7 +110,7 @@ internal sealed class OldConsole : IDisposable
         }
         catch (ServerErrorException exception)
         {
-            throw new IOException($"the running process refuses {command}: {exception.Message}");
+            throw new IOException($"the running process rejected {command}: {exception.Message}");
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class OldConsole : IDisposable
             return rows.Zip(descriptors);
         foreach (var descriptor in descriptors)
             DescriptorChannel.Close(descriptor);
-        throw new IOException($"the running process has sent {descriptors.Length} sockets for {rows.Count} rows");
+        throw new IOException($"the running process sent {descriptors.Length} sockets for {rows.Count} rows");
     }
 
     /// <summary>Shuts the process down, and returns when it has ended.</summary>

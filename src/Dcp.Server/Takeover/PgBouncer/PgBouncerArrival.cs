@@ -19,7 +19,7 @@ internal sealed partial class PgBouncerArrival : IArrival
     private const string NothingHasChanged = "PgBouncer keeps running";
 
     private const string OtherWay =
-        "Start dcp next to it with so_reuseport and peers, then SHUTDOWN WAIT_FOR_CLIENTS there";
+        "Start dcp alongside it with so_reuseport and peers, then run SHUTDOWN WAIT_FOR_CLIENTS on PgBouncer";
 
     private readonly PoolerSettings _settings;
     private readonly OldConsole _console;
@@ -118,14 +118,14 @@ internal sealed partial class PgBouncerArrival : IArrival
         catch (IOException) when (Volatile.Read(ref isLate))
         {
             throw new IOException(
-                $"cannot take over: within {limit.TotalSeconds} s (half of suspend_timeout) PgBouncer did "
-                    + $"not come to rest: clients wait for a server or the rest of an answer; {NothingHasChanged}"
+                $"cannot take over: PgBouncer did not become idle within {limit.TotalSeconds} s (half of "
+                    + $"suspend_timeout): clients are waiting for a server or a response; {NothingHasChanged}"
             );
         }
         catch (IOException exception)
         {
             throw new IOException(
-                $"cannot take over: {exception.Message}. PgBouncer hands over its clients up to version 1.25 "
+                $"cannot take over: {exception.Message}. PgBouncer supports online restart up to version 1.25 "
                     + $"only; {NothingHasChanged}. {OtherWay}"
             );
         }
@@ -147,7 +147,7 @@ internal sealed partial class PgBouncerArrival : IArrival
             return;
         throw new IOException(
             $"cannot take over: {Plural.Of(clients, "client")} and {Plural.Of(servers, "server")} in use "
-                + $"have TLS, which PgBouncer does not hand over; {NothingHasChanged}. {OtherWay}"
+                + $"have TLS connections, which PgBouncer cannot hand over; {NothingHasChanged}. {OtherWay}"
         );
     }
 
@@ -190,7 +190,7 @@ internal sealed partial class PgBouncerArrival : IArrival
 
     private async Task AdoptAllAsync(Action gone)
     {
-        Log.Note("PgBouncer has handed over its sockets; it is told to end");
+        Log.Note("PgBouncer has handed over its sockets, shutting it down");
         using (SocketFile kept = new(SocketPath))
         {
             try
@@ -223,7 +223,7 @@ internal sealed partial class PgBouncerArrival : IArrival
             End(free);
         Log.Note(
             $"takeover from PgBouncer is complete: {Plural.Of(_clients.Count, "client")}, "
-                + $"{linked} of which keep the server that they had for as long as they stay"
+                + $"{linked} of which stay pinned to their server connection until they disconnect"
         );
     }
 

@@ -31,7 +31,7 @@ internal static class AgentCheck
                 if (end > 0)
                     return Read(Encoding.ASCII.GetString(input[..end]));
                 if (input.Length > LongestLine)
-                    return (null, CheckResult.Fail("L7RSP", "no line of an agent"));
+                    return (null, CheckResult.Fail("L7RSP", "invalid agent response"));
                 if (end == 0 || last)
                     return (null, line.Silence("L7"));
             }

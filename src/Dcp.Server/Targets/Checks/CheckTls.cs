@@ -34,7 +34,7 @@ internal static class CheckTls
         if (answer != 'S')
             return CheckResult.Fail(
                 "L6RSP",
-                answer == 'N' ? "server does not support TLS" : "no answer to the request for TLS"
+                answer == 'N' ? "server does not support TLS" : "no response to the SSL request"
             );
         return await EncryptAsync(line, tls, call.Target.Host);
     }

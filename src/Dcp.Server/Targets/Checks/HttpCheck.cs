@@ -49,7 +49,7 @@ internal static class HttpCheck
             || first.Length < 12
             || !int.TryParse(first.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status)
         )
-            return CheckResult.Fail("L7RSP", "not an HTTP answer");
+            return CheckResult.Fail("L7RSP", "not an HTTP response");
         var isReadiness = call.Config.Method.IsReadiness;
         if (isReadiness && status == 503 && call.Config.Status != 503)
             return ReadinessAnswer.Judge(first[9..], answer, isWhole, call.WasReady);

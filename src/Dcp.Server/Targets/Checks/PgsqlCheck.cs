@@ -48,9 +48,9 @@ internal static class PgsqlCheck
             ),
             AssembleResult.Message when (BackendCode)type == BackendCode.ErrorResponse => access.Refused(
                 ErrorFields.TryParse(body, out var error) ? error : null,
-                error?.Message ?? "an error"
+                error?.Message ?? "malformed error"
             ),
-            _ => CheckResult.Fail("L7RSP", "not a PostgreSQL answer"),
+            _ => CheckResult.Fail("L7RSP", "not a PostgreSQL response"),
         };
         line.Connection.Consume(consumed);
         return judged;

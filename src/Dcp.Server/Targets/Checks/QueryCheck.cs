@@ -22,7 +22,7 @@ internal static class QueryCheck
                 ?? (
                     call.Config.Expect is not { } expected || first == expected
                         ? CheckResult.Pass("L7OK", first ?? "")
-                        : CheckResult.Fail("L7STS", $"answered {first ?? "nothing"}, not {call.Config.Expect}")
+                        : CheckResult.Fail("L7STS", $"returned {first ?? "nothing"}, expected {call.Config.Expect}")
                 );
             return result with { Facts = facts, HidesTimeline = inquiry.HidesTimeline };
         }

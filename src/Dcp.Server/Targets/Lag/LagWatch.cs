@@ -96,7 +96,7 @@ internal sealed partial class LagWatch
     {
         if (isNew && host.Users is [var (set, member), ..])
         {
-            var remedy = host.IsRefusing ? "; dcp uses no standby whose lag is unknown (dcp help read-write-splitting)" : "";
+            var remedy = host.IsRefusing ? "; dcp skips standbys with unknown lag (dcp help read-write-splitting)" : "";
             _log.Warn($"server {set.Name}/{member.Name} does not report its WAL position: {host.Silence}{remedy}");
         }
 

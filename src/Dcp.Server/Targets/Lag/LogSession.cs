@@ -89,9 +89,9 @@ internal sealed class LogSession(Reactor reactor, LogSession.IOwner owner)
             if (Read(line.Connection) is { } problem)
                 return problem;
             if (!line.Connection.IsAlive)
-                return _last is null ? _error?.Message ?? "connection closed without an answer" : null;
+                return _last is null ? _error?.Message ?? "connection closed without a response" : null;
             if (AskingSince is { } since && reactor.Elapsed(since, reactor.Now) >= Limit)
-                return "no answer in time";
+                return "response timed out";
             await line.Signal.WaitAsync();
         }
 
@@ -114,7 +114,7 @@ internal sealed class LogSession(Reactor reactor, LogSession.IOwner owner)
             if (code != BackendCode.ReadyForQuery)
                 continue;
             if (_answer is not { } answer || _error is not null || AskingSince is null)
-                return _error?.Message ?? "the answer is not understood";
+                return _error?.Message ?? "invalid response";
             // A promoted standby has a new timeline, which only the whole question shows.
             var isPromoted = _last is { InRecovery: true } && !answer.InRecovery;
             (_last, _answer, AskingSince) = (isPromoted ? null : answer, null, null);
@@ -124,6 +124,6 @@ internal sealed class LogSession(Reactor reactor, LogSession.IOwner owner)
                 owner.Answered(answer);
         }
 
-        return connection.Input.Length > CheckSession.LongestMessage ? "the answer is too long" : null;
+        return connection.Input.Length > CheckSession.LongestMessage ? "response is too long" : null;
     }
 }
