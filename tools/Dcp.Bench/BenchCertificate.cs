@@ -3,15 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Dcp.Bench;
 
-/// <summary>
-/// A certificate for the poolers and the database of a comparison: ECDSA P-256, signed by itself, good for a day.
-/// </summary>
+/// <summary>A self-signed ECDSA P-256 certificate for the poolers and the database, valid for one day.</summary>
 internal static class BenchCertificate
 {
     internal const string KeyFile = "server.key";
     internal const string CertificateFile = "server.crt";
 
-    /// <summary>Name and text of the two files.</summary>
+    /// <summary>Returns the contents of the key and certificate files by file name.</summary>
     internal static IReadOnlyDictionary<string, string> Make()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

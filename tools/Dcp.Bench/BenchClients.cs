@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Bench;
 
-/// <summary>Clients that have logged in; all disconnect when it is disposed.</summary>
+/// <summary>A group of logged-in clients. Disposing it disconnects them all.</summary>
 internal sealed class BenchClients : IAsyncDisposable
 {
     private const int AtOnce = 32;
@@ -18,7 +18,7 @@ internal sealed class BenchClients : IAsyncDisposable
 
     internal IReadOnlyList<NpgsqlConnection> Connections { get; }
 
-    /// <exception cref="BenchException">One was refused.</exception>
+    /// <exception cref="BenchException">A client could not log in.</exception>
     internal static async Task<BenchClients> OpenAsync(
         ScratchPostgres postgres,
         int port,
@@ -42,7 +42,7 @@ internal sealed class BenchClients : IAsyncDisposable
         NpgsqlSlimDataSourceBuilder builder = new(login.ConnectionString);
         builder.EnableTransportSecurity();
 
-        // Npgsql would query the server's types, which none of them needs.
+        // By default Npgsql queries the type catalog, which these clients do not need.
         builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
         BenchClients clients = new(builder.Build(), count);
         try
@@ -57,7 +57,7 @@ internal sealed class BenchClients : IAsyncDisposable
         catch (NpgsqlException e)
         {
             await clients.DisposeAsync();
-            throw new BenchException($"a client was refused: {e.Message}");
+            throw new BenchException($"a client could not log in: {e.Message}");
         }
     }
 

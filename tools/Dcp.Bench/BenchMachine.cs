@@ -3,8 +3,8 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Bench;
 
-/// <summary>Machine and runtime of a comparison.</summary>
-/// <param name="Load">The load average at the start: other work on the machine makes the numbers worth less.</param>
+/// <summary>The machine and runtime that a benchmark ran on.</summary>
+/// <param name="Load">The load average at the start. Other work on the machine makes the results less reliable.</param>
 internal sealed record BenchMachine(string System, string Kernel, string Cpu, int Cores, string Runtime, string Load)
 {
     public static BenchMachine Read() =>
@@ -17,13 +17,12 @@ internal sealed record BenchMachine(string System, string Kernel, string Cpu, in
                 .Trim()
                 ?? RuntimeInformation.ProcessArchitecture.ToString(),
             new ProcFiles().Cores(),
-            // A program for the JIT compiler has its library in the same directory; a native one contains everything.
+            // A JIT build has dcp.dll next to the executable; a native build is a single file.
             RuntimeInformation.FrameworkDescription
                 + (File.Exists(Path.Combine(AppContext.BaseDirectory, "dcp.dll")) ? ", JIT" : ", Native AOT"),
             ReadLine("/proc/loadavg")
         );
 
-    /// <summary>A line for people.</summary>
     public override string ToString() => $"{System}, kernel {Kernel}, {Cores} cores, {Cpu}; {Runtime}; load {Load}";
 
     private static string ReadLine(string file) => File.ReadLines(file).First();

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Bench;
 
-/// <summary>Poolers, loads and number of rounds of a comparison.</summary>
+/// <summary>The poolers, workloads and number of rounds of a benchmark.</summary>
 internal sealed record BenchOptions
 {
     internal const string Direct = "direct";
@@ -12,7 +12,7 @@ internal sealed record BenchOptions
     /// <summary>dcp with <c>tls_records = openssl</c>.</summary>
     internal const string DcpByOpenSsl = "dcp-openssl";
 
-    /// <summary>Numbers of clients; each is a series of rounds of its own.</summary>
+    /// <summary>Client counts. Each gets its own series of rounds.</summary>
     public IReadOnlyList<int> Clients { get; init; } = [];
 
     /// <summary>pgbench's <c>-M</c>: simple, extended, prepared.</summary>
@@ -22,30 +22,28 @@ internal sealed record BenchOptions
 
     public int Rounds { get; init; }
 
-    /// <summary>Length of one run.</summary>
+    /// <summary>Duration of each run.</summary>
     public int Seconds { get; init; }
 
-    /// <summary>Server connections of each pooler.</summary>
+    /// <summary>Server connections per pooler.</summary>
     public int Pool { get; init; } = 1;
 
-    /// <summary>pgbench's <c>-s</c>: 100,000 rows each.</summary>
+    /// <summary>pgbench's scale factor (<c>-s</c>), in units of 100,000 rows.</summary>
     public int Scale { get; init; }
 
-    /// <summary>Kinds of transactions, from <see cref="BenchWork.Expand"/>; each has its own series.</summary>
+    /// <summary>Workloads from <see cref="BenchWork.Expand"/>. Each gets its own series.</summary>
     public IReadOnlyList<string> Works { get; init; } = [BenchWork.Select];
 
     /// <summary>Milliseconds added to each round trip to the database; null for none.</summary>
     public int? Delay { get; init; }
 
-    /// <summary>No work needs pgbench or its tables.</summary>
+    /// <summary>True if no workload needs pgbench or its tables.</summary>
     internal bool HasOnlyLogins => Works is [BenchWork.Login];
 
-    /// <summary>A new connection for each transaction, so that logins are measured.</summary>
+    /// <summary>Opens a new connection for each transaction, to measure login overhead.</summary>
     public bool Connect { get; init; }
 
-    /// <summary>
-    /// Transactions a second that are begun whatever the answers do (open loop); null for as many as can be.
-    /// </summary>
+    /// <summary>Target rate in transactions per second (open loop); null for no limit.</summary>
     public int? Rate { get; init; }
 
     /// <summary>TLS between the clients and the pooler.</summary>
@@ -54,18 +52,19 @@ internal sealed record BenchOptions
     /// <summary>TLS between PgBouncer or dcp and the database.</summary>
     public bool ServerTls { get; init; }
 
-    /// <summary>The program to measure as PgBouncer; null for the one that is installed.</summary>
+    /// <summary>Path of the PgBouncer executable; null for the installed one.</summary>
     public string? PgBouncerPath { get; init; }
 
-    /// <summary>Further poolers.</summary>
+    /// <summary>Additional poolers to compare.</summary>
     [JsonIgnore]
     public IReadOnlyList<PeerTemplate> Peers { get; init; } = [];
 
     /// <summary>
-    /// Authentication of clients at the poolers: trust or scram-sha-256. A login's CPU time counts as the pooler's.
+    /// The poolers' client authentication method: trust or scram-sha-256. CPU time spent on logins counts toward the
+    /// pooler.
     /// </summary>
     public string Auth { get; init; } = "trust";
 
-    /// <summary>Log each transaction with pgbench, for percentiles; this costs pgbench CPU time.</summary>
+    /// <summary>Enables pgbench's per-transaction log for percentiles, which costs pgbench CPU time.</summary>
     public bool Latency { get; init; }
 }

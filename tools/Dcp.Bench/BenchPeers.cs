@@ -2,7 +2,7 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench;
 
-/// <summary>The database of a comparison, and the poolers in front of it.</summary>
+/// <summary>A benchmark's database and the poolers in front of it.</summary>
 internal sealed class BenchPeers : IAsyncDisposable
 {
     private readonly BenchPrograms _programs = new();
@@ -23,7 +23,7 @@ internal sealed class BenchPeers : IAsyncDisposable
     /// <exception cref="DatabaseUnavailableException">PostgreSQL is missing or did not start.</exception>
     public static async Task<BenchPeers> StartAsync(BenchOptions options, CancellationToken cancellation)
     {
-        // Before the database, which takes seconds.
+        // Look for the executables first, because the database takes seconds to start.
         List<BenchProgram?> programs = [];
         foreach (var name in options.Targets)
             programs.Add(name == BenchOptions.Direct ? null : await Poolers.FindAsync(name, options, cancellation));

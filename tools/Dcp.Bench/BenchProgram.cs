@@ -4,10 +4,10 @@ using Dcp.Workload.Database;
 namespace Dcp.Bench;
 
 /// <summary>
-/// A program to measure. In its command and its files, words in braces stand for values that differ between runs:
-/// <c>{port}</c>, <c>{directory}</c> for the scratch directory with the files, <c>{key}</c> and <c>{certificate}</c>
-/// for files there, <c>{dcp}</c> in a command for this program, and those of <see cref="Values"/>. A line that begins
-/// with <c>?tls</c> or <c>?plain</c> applies only with or without TLS.
+/// A program to benchmark. Its command and files may contain placeholders: <c>{port}</c>, <c>{directory}</c> (the
+/// scratch directory), <c>{key}</c> and <c>{certificate}</c> (files in it), <c>{dcp}</c> (this executable, in the
+/// command only), and the keys of <see cref="Values"/>. A line that begins with <c>?tls</c> applies only with TLS, and
+/// one that begins with <c>?plain</c> only without.
 /// </summary>
 internal sealed record BenchProgram(
     string Name,
@@ -21,18 +21,18 @@ internal sealed record BenchProgram(
 
     internal IReadOnlyDictionary<string, string> Values { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Clients connect with TLS, for which the program gets a certificate.</summary>
+    /// <summary>Clients connect with TLS, so the program gets a certificate.</summary>
     internal bool Tls { get; init; }
 
-    /// <summary>Looks for an installed pooler or balancer. Null if there is none.</summary>
+    /// <summary>Returns the path of an installed pooler or load balancer, or null.</summary>
     internal static string? Find(string name)
     {
-        // Debian's place for them, which is off the PATH of most users.
+        // Debian installs them in /usr/sbin, which is not on most users' PATH.
         var usual = $"/usr/sbin/{name}";
         return PostgresPrograms.FindOnPath(name) ?? (File.Exists(usual) ? usual : null);
     }
 
-    /// <summary>The first line that a program prints.</summary>
+    /// <summary>Runs a command and returns the first line of its output.</summary>
     /// <exception cref="DatabaseUnavailableException">The program cannot be started.</exception>
     internal static async Task<string> FirstLineAsync(CancellationToken cancellation, params string[] command)
     {
@@ -62,7 +62,7 @@ internal sealed record BenchProgram(
         ];
     }
 
-    /// <summary>A text with everything in its place.</summary>
+    /// <summary>Expands the placeholders and conditional lines of a template.</summary>
     internal static string Fill(string text, IReadOnlyDictionary<string, string> values, bool tls)
     {
         var (mark, other) = tls ? (TlsMark, PlainMark) : (PlainMark, TlsMark);

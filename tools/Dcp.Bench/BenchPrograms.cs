@@ -5,8 +5,8 @@ using Dcp.Workload.Database;
 namespace Dcp.Bench;
 
 /// <summary>
-/// The programs of a measurement, each with a scratch directory; all end with it, or with this process, whichever comes
-/// first.
+/// The processes of a benchmark, each with a scratch directory. They are stopped when this object is disposed or this
+/// process exits.
 /// </summary>
 internal sealed class BenchPrograms : IAsyncDisposable
 {
@@ -19,14 +19,14 @@ internal sealed class BenchPrograms : IAsyncDisposable
     private readonly List<GuardedProcess> _processes = [];
 
     /// <summary>Starts a program, and waits until it accepts connections.</summary>
-    /// <exception cref="BenchException">The program ended, or does not listen.</exception>
+    /// <exception cref="BenchException">The program exited, or did not start listening in time.</exception>
     internal async Task<BenchTarget> StartAsync(BenchProgram program, CancellationToken cancellation)
     {
         var port = FreePort.Find();
         var directory = GuardedProcess.CreateDirectory(ScratchPrefix);
         var command = program.Unpack(directory, port);
 
-        // PgBouncer refuses to run as root; all programs that are compared run as the same user.
+        // PgBouncer refuses to run as root, and all programs under test should run as the same user.
         var began = Stopwatch.GetTimestamp();
         var process = await GuardedProcess.StartAsync(
             directory,
@@ -61,16 +61,16 @@ internal sealed class BenchPrograms : IAsyncDisposable
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                throw new BenchException($"{name} does not listen after {s_startLimit.TotalSeconds:0} s");
+                throw new BenchException($"{name} is not listening after {s_startLimit.TotalSeconds:0} s");
             }
             catch (SocketException)
             {
-                // Not yet.
+                // Not listening yet.
             }
 
             await Task.Delay(s_pause, cancellation);
         }
 
-        throw new BenchException($"{name} ended while starting:\n{await process.WaitForExitAsync(cancellation)}");
+        throw new BenchException($"{name} exited during startup:\n{await process.WaitForExitAsync(cancellation)}");
     }
 }

@@ -1,9 +1,9 @@
 namespace Dcp.Bench;
 
 /// <summary>
-/// dcp divided by another pooler for one work, mode and number of clients, each round with its own pair of runs.
+/// The ratio of dcp's results to another pooler's for one workload, mode and client count. Runs are paired by round.
 /// </summary>
-/// <param name="TotalCpu">CPU of pooler and database together; null if the database's is unknown.</param>
+/// <param name="TotalCpu">Combined CPU time of pooler and database; null if the database's is unknown.</param>
 internal sealed record BenchRatio(
     string Mode,
     int Clients,
@@ -14,7 +14,7 @@ internal sealed record BenchRatio(
     Spread? TotalCpu = null
 )
 {
-    /// <summary>dcp and each other pooler or balancer, wherever both have a complete series.</summary>
+    /// <summary>Compares dcp with every other pooler or load balancer where both series are complete.</summary>
     public static IReadOnlyList<BenchRatio> OfAll(IReadOnlyList<BenchSeries> series) =>
         [
             .. from dcp in series
@@ -30,7 +30,7 @@ internal sealed record BenchRatio(
             select ratio,
         ];
 
-    /// <summary>Null where one of the two has no complete series.</summary>
+    /// <summary>Returns null if either series is incomplete.</summary>
     public static BenchRatio? Of(BenchSeries dcp, BenchSeries peer)
     {
         (BenchSample First, BenchSample Second)[] pairs = [.. dcp.Samples.Zip(peer.Samples)];

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Bench;
 
-/// <summary>All that a comparison found, with the conditions under which it holds.</summary>
+/// <summary>Results and test conditions of a benchmark.</summary>
 internal sealed record BenchReport(
     DateTimeOffset Started,
     BenchMachine Machine,
@@ -27,8 +27,8 @@ internal sealed record BenchReport(
 [JsonSerializable(typeof(Overload.OverloadReport))]
 internal sealed partial class BenchJson : JsonSerializerContext;
 
-/// <summary>All rounds of one target at one number of clients in one mode, in order.</summary>
-/// <param name="Error">pgbench's error message that ended the series early.</param>
+/// <summary>All rounds for one target, client count and mode, in order.</summary>
+/// <param name="Error">pgbench's error message, if the series was aborted.</param>
 internal sealed record BenchSeries(
     string Mode,
     int Clients,
@@ -39,10 +39,9 @@ internal sealed record BenchSeries(
 );
 
 /// <summary>One run of pgbench against one target.</summary>
-/// <param name="CpuMicroseconds">CPU of the pooler, user and system, for one transaction; null without a
-/// pooler.</param>
-/// <param name="LatencyP50">In milliseconds; null unless asked for.</param>
-/// <param name="DatabaseCpuMicroseconds">CPU of all of the database's processes for one transaction.</param>
+/// <param name="CpuMicroseconds">The pooler's user and system CPU time per transaction; null without a pooler.</param>
+/// <param name="LatencyP50">In milliseconds; null unless requested.</param>
+/// <param name="DatabaseCpuMicroseconds">CPU time of all database processes per transaction.</param>
 internal sealed record BenchSample(
     long Transactions,
     long Failed,
@@ -55,7 +54,7 @@ internal sealed record BenchSample(
     double? DatabaseCpuMicroseconds = null
 )
 {
-    /// <summary>CPU of pooler and database together for one transaction.</summary>
+    /// <summary>Combined CPU time of pooler and database per transaction.</summary>
     internal double? TotalCpuMicroseconds => (CpuMicroseconds ?? 0) + DatabaseCpuMicroseconds;
 
     public override string ToString() =>

@@ -1,8 +1,8 @@
 namespace Dcp.Bench;
 
-/// <summary>A benchmark that runs: its conditions, and its rounds.</summary>
-/// <param name="progress">Gets a line for people after each step.</param>
-/// <param name="cancellation">The user ends the benchmark.</param>
+/// <summary>Records the test conditions of a running benchmark and schedules its rounds.</summary>
+/// <param name="progress">Receives a progress message after each step.</param>
+/// <param name="cancellation">Canceled when the user interrupts the benchmark.</param>
 internal sealed class BenchRun(TimeProvider time, Action<string> progress, CancellationToken cancellation)
 {
     internal DateTimeOffset Started { get; } = time.GetUtcNow();
@@ -16,13 +16,15 @@ internal sealed class BenchRun(TimeProvider time, Action<string> progress, Cance
     internal void Report(string line) => progress(line);
 
     /// <summary>
-    /// Measures all targets in each round. Each round starts with another target, so that other load on the machine
-    /// affects all of them alike.
+    /// Measures all targets in each round. The order rotates between rounds, so that background load affects all
+    /// targets equally.
     /// </summary>
-    /// <param name="title">What is compared, for the lines of progress.</param>
-    /// <param name="measureAsync">Gets the number of the round. Null if there is nothing to count.</param>
-    /// <param name="warmsUp">Begins with round 0, which opens connections and fills caches, and does not count.</param>
-    /// <returns>The samples of each target, in the order of the rounds.</returns>
+    /// <param name="title">Prefix of the progress messages.</param>
+    /// <param name="measureAsync">Receives the round number. Returns null if there is no result.</param>
+    /// <param name="warmsUp">
+    /// Adds a round 0, which opens connections and fills caches. Its results are discarded.
+    /// </param>
+    /// <returns>Each target's samples, in round order.</returns>
     internal async Task<IReadOnlyList<TSample>[]> CompareAsync<TTarget, TSample>(
         string title,
         IReadOnlyList<TTarget> targets,

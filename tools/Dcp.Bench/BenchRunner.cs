@@ -1,6 +1,6 @@
 namespace Dcp.Bench;
 
-/// <summary>Runs pgbench against every target, for every work, mode and number of clients.</summary>
+/// <summary>Runs pgbench against every target, for each workload, mode and client count.</summary>
 internal sealed class BenchRunner(BenchOptions options, BenchRun run)
 {
     private const int LongestWarmUpSeconds = 2;
@@ -17,7 +17,6 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
         return new BenchReport(run.Started, run.Machine, options, peers.Targets, series, BenchRatio.OfAll(series));
     }
 
-    /// <summary>All rounds of all targets, for each work, mode and number of clients.</summary>
     internal async Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, IReadOnlyList<BenchTarget> targets)
     {
         List<BenchSeries> series = [];

@@ -2,12 +2,12 @@ using Spectre.Console;
 
 namespace Dcp.Bench;
 
-/// <summary>A comparison for people.</summary>
+/// <summary>Prints the results of a benchmark.</summary>
 internal static class BenchTable
 {
     private const int MainFigures = 3;
 
-    /// <summary>The last ones only with <see cref="BenchOptions.Latency"/>.</summary>
+    /// <summary>The last three are shown only with <see cref="BenchOptions.Latency"/>.</summary>
     private static readonly (string Heading, Func<BenchSample, double?> Value, string Format)[] s_figures =
     [
         ("transactions/s", sample => sample.TransactionsPerSecond, "N0"),
@@ -22,10 +22,13 @@ internal static class BenchTable
     {
         WriteConditions(console, report.Machine, report.Targets);
         var options = report.Options;
-        var work = options.Works is [var only] ? only : $"{options.Works.Count} works";
+        var work = options.Works is [var only] ? only : $"{options.Works.Count} workloads";
         console.WriteLine(
-            $"{(options.HasOnlyLogins ? "logins alone" : $"pgbench, {work}, scale {options.Scale}")}, {options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
-                + $"auth {options.Auth}{(options.Tls ? ", TLS to the pooler" : "")}{(options.ServerTls ? ", TLS to the database" : "")}{(options.Connect ? ", a connection for each transaction" : "")}"
+            $"{(options.HasOnlyLogins ? "logins only" : $"pgbench, {work}, scale {options.Scale}")}, "
+                + $"{options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
+                + $"auth {options.Auth}{(options.Tls ? ", TLS to the pooler" : "")}"
+                + $"{(options.ServerTls ? ", TLS to the database" : "")}"
+                + $"{(options.Connect ? ", a new connection per transaction" : "")}"
                 + (options.Delay is { } delay ? $", {delay} ms added to each round trip to the database" : "")
                 + $"{(options.Rate is { } rate ? $", open loop at {rate} transactions/s" : "")}; median (range)"
         );
@@ -41,8 +44,8 @@ internal static class BenchTable
         console.WriteLine(string.Join("; ", targets.Select(target => target.Version)));
     }
 
-    /// <summary>A row for each series, then the ratios, then the errors that ended a series.</summary>
-    /// <param name="title">The table's; null if the series have several modes.</param>
+    /// <summary>Prints a row for each series, then the ratios, then the errors of aborted series.</summary>
+    /// <param name="title">The table's title; null if the series cover several modes.</param>
     internal static void WriteSeries(
         IAnsiConsole console,
         IReadOnlyList<BenchSeries> series,
@@ -80,7 +83,7 @@ internal static class BenchTable
             console.WriteLine(
                 $"dcp / {ratio.Peer}, {Where(ratio.Mode, ratio.Clients)}: CPU per transaction {ratio.Cpu.Format("0.00")}, "
                     + $"throughput {ratio.Throughput.Format("0.00")}"
-                    + (ratio.TotalCpu is { } total ? $", CPU with the database's {total.Format("0.00")}" : "")
+                    + (ratio.TotalCpu is { } total ? $", CPU including the database {total.Format("0.00")}" : "")
             );
         }
 

@@ -2,25 +2,25 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Bench;
 
-/// <summary>A server that clients connect to: a pooler, a balancer, or the database itself.</summary>
-/// <param name="Pid">The process whose CPU time counts; null for the database.</param>
-/// <param name="StartMs">From the start of its process until it accepted a connection.</param>
+/// <summary>A server that clients connect to: a pooler, a load balancer, or the database itself.</summary>
+/// <param name="Pid">The process whose CPU time is measured; null for the database.</param>
+/// <param name="StartMs">Time from process start to the first accepted connection.</param>
 internal sealed record BenchTarget(string Name, string Version, int Port, int? Pid, double? StartMs = null)
 {
     private static readonly ProcFiles s_proc = new();
 
-    /// <summary>Further processes whose CPU time counts: the poolers behind a balancer.</summary>
+    /// <summary>Other processes whose CPU time is included: the poolers behind a load balancer.</summary>
     public IReadOnlyList<int> MorePids { get; init; } = [];
 
-    /// <summary>CPU time that its processes have used, user and system, in microseconds.</summary>
+    /// <summary>User and system CPU time of the target's processes, in microseconds.</summary>
     internal double ReadCpu() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadCpuOf) : 0;
 
-    /// <summary>CPU time that a process and its children have used, in microseconds.</summary>
+    /// <summary>CPU time of a process and its children, in microseconds.</summary>
     internal static double ReadCpuOf(int pid) => TicksOfTree(pid) / ProcFiles.TicksPerSecond * 1_000_000;
 
     public override string ToString() => Name;
 
-    /// <summary>Some poolers have a process for each client.</summary>
+    /// <summary>Includes children, because some poolers fork a process per client.</summary>
     private static long TicksOfTree(int pid) =>
         (s_proc.CpuTicks(pid) is { } ticks ? ticks.Own + ticks.ReapedChildren : 0)
         + s_proc.Children(pid).Sum(TicksOfTree);

@@ -1,14 +1,14 @@
 namespace Dcp.Bench;
 
-/// <summary>The kinds of transactions that pgbench can run.</summary>
+/// <summary>The workloads that <c>dcp bench</c> can run.</summary>
 internal static class BenchWork
 {
     internal const string Select = "select";
 
-    /// <summary>No transaction, but what comes before the first (<see cref="LoginClients"/>).</summary>
+    /// <summary>Logins only, with no transactions (<see cref="LoginClients"/>).</summary>
     internal const string Login = "login";
 
-    /// <summary>Stands for every <see cref="Habit"/>.</summary>
+    /// <summary>Expands to every <see cref="Habit"/>.</summary>
     internal const string Habits = "habits";
 
     /// <summary>A pgbench script, and the SQL that prepares the database for it.</summary>
@@ -18,10 +18,10 @@ internal static class BenchWork
     {
         // Measures forwarding of bytes rather than of messages.
         ["rows"] = new("select repeat('x', 1000) from generate_series(1, 10000);\n"),
-        // Settings that clients change, and statements that frameworks send between two users of a connection.
+        // Session settings, and the reset that frameworks send before they reuse a connection.
         ["set"] = new("set work_mem = '5MB';\nreset work_mem;\n"),
         ["discard"] = new("discard all;\n"),
-        // A setting that no statement's text shows.
+        // Changes a setting inside a function, where the statement's text does not reveal it.
         ["function"] = new(
             "select bench_tenant(:client_id);\n",
             """
@@ -35,19 +35,19 @@ internal static class BenchWork
 
     private static IEnumerable<string> HabitNames => Habit.All.Select(habit => habit.Name);
 
-    /// <summary>The works that some of <see cref="Names"/> stand for, each once.</summary>
+    /// <summary>Expands entries of <see cref="Names"/> to a list of distinct workloads.</summary>
     internal static string[] Expand(IEnumerable<string> names) =>
         [.. names.SelectMany(name => name == Habits ? HabitNames : [name]).Distinct()];
 
-    /// <summary>A habit has its own protocol mode. Other works run in the modes that the user chose.</summary>
+    /// <summary>A habit has a fixed protocol mode. Other workloads run in the modes that the user chose.</summary>
     internal static IReadOnlyList<string> Modes(string work, IReadOnlyList<string> chosen) =>
         Habit.Find(work) is { } habit ? [habit.Mode] : chosen;
 
-    /// <summary>SQL to run once before it, if any.</summary>
+    /// <summary>SQL to run once before the workload, if any.</summary>
     internal static string? Preparation(string work) =>
         Habit.Find(work)?.Schema ?? s_scripts.GetValueOrDefault(work)?.Preparation;
 
-    /// <summary>pgbench's arguments for it.</summary>
+    /// <summary>Writes the workload's script, if it has one, and returns the arguments for pgbench.</summary>
     internal static async Task<IReadOnlyList<string>> ArgumentsAsync(
         string work,
         int scale,

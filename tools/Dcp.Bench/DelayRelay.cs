@@ -6,21 +6,21 @@ using System.Runtime.InteropServices;
 namespace Dcp.Bench;
 
 /// <summary>
-/// A TCP relay that delays all data, like a network between two hosts. Data that arrives while earlier data waits is
-/// delayed no longer than that. Each direction has a thread, because .NET's timers are too coarse for a millisecond.
+/// A TCP relay that simulates network latency. Delays do not accumulate when data arrives while earlier data is queued.
+/// Each direction has a thread, because .NET's timers are too coarse for millisecond delays.
 /// </summary>
 internal sealed partial class DelayRelay : IDisposable
 {
     private const int ChunkBytes = 64 * 1024;
 
-    /// <summary>Chunks in flight in one direction. Beyond that the sender has to wait.</summary>
+    /// <summary>Maximum chunks in flight per direction before the sender has to wait.</summary>
     private const int MostChunks = 256;
 
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly int _targetPort;
     private readonly TimeSpan _oneWay;
 
-    /// <param name="roundTrip">Each direction gets half of it.</param>
+    /// <param name="roundTrip">Split evenly between the two directions.</param>
     internal DelayRelay(int targetPort, TimeSpan roundTrip)
     {
         (_targetPort, _oneWay) = (targetPort, roundTrip / 2);
@@ -32,7 +32,7 @@ internal sealed partial class DelayRelay : IDisposable
 
     internal int Port { get; }
 
-    /// <summary>Stops accepting. Open connections end when their two sides close.</summary>
+    /// <summary>Stops accepting connections. Open ones last until both sides close them.</summary>
     public void Dispose() => _listener.Dispose();
 
     private static Task OnThreadAsync(Action action) =>
@@ -66,7 +66,7 @@ internal sealed partial class DelayRelay : IDisposable
         }
         catch (SocketException)
         {
-            // One side is gone, so both are closed.
+            // One side has disconnected, so close both.
         }
     }
 
@@ -94,9 +94,9 @@ internal sealed partial class DelayRelay : IDisposable
         to.Shutdown(SocketShutdown.Send);
     }
 
-    /// <summary><see cref="Socket.Poll(TimeSpan, SelectMode)"/> with a limit finer than a millisecond.</summary>
-    /// <param name="socket">Null to only wait.</param>
-    /// <param name="limit">Null for none.</param>
+    /// <summary>Like <see cref="Socket.Poll(TimeSpan, SelectMode)"/>, with a sub-millisecond timeout.</summary>
+    /// <param name="socket">Null to just sleep.</param>
+    /// <param name="limit">Null for no timeout.</param>
     private static unsafe bool WaitToRead(Socket? socket, TimeSpan? limit)
     {
         const short PollIn = 1;

@@ -1,8 +1,8 @@
 namespace Dcp.Bench;
 
 /// <summary>
-/// One unit of work as a common driver or framework sends it, on pgbench's tables. This file uses no other type of the
-/// project, so that tests can link it.
+/// An application pattern: one unit of work on pgbench's tables, as a common driver or framework sends it. This file
+/// depends on no other type in the project, so that tests can link it.
 /// </summary>
 /// <param name="Mode">pgbench's <c>-M</c>.</param>
 /// <param name="Statements">Lines of a pgbench script. They may use <c>:aid</c> and <c>:tenant</c>.</param>
@@ -16,13 +16,13 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
 
     internal static IReadOnlyList<Habit> All { get; } = [.. Reads(), .. Resets(), .. Settings(), .. Routines()];
 
-    /// <summary>Later statements depend on session state, which PgBouncer passes on to other clients.</summary>
+    /// <summary>Later statements depend on session state, which PgBouncer leaks to other clients.</summary>
     internal bool LeavesState { get; private init; }
 
     /// <summary>The whole script. pgbench needs <see cref="Variables"/> for it.</summary>
     internal string Script => "\\set aid random(1, 100000 * :scale)\n\\set tenant random(1, 50)\n" + Statements;
 
-    /// <summary>pgbench's arguments that define the variables of every script.</summary>
+    /// <summary>The pgbench arguments that define the variables used by all scripts.</summary>
     internal static string[] Variables(int scale) => ["-D", $"scale={scale}", "-D", "configured=0"];
 
     internal static Habit? Find(string name) => All.FirstOrDefault(habit => habit.Name == name);
@@ -39,7 +39,7 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
             ),
         ];
 
-    /// <summary>The pools of Npgsql and asyncpg reset a connection between two uses.</summary>
+    /// <summary>The client-side pools of Npgsql and asyncpg reset a connection before they reuse it.</summary>
     private static Habit[] Resets() =>
         [
             new("discard-all", Extended, "DISCARD ALL;\n" + Read),

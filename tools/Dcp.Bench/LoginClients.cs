@@ -10,15 +10,15 @@ using Dcp.Workload.Database;
 namespace Dcp.Bench;
 
 /// <summary>
-/// Clients that log in and leave, again and again. They keep their SCRAM keys: pgbench works them out for each login,
-/// which takes longer than all that a pooler does.
+/// Clients that repeatedly log in and disconnect. They cache their SCRAM keys, whereas pgbench derives them for each
+/// login, which takes longer than all of the pooler's work.
 /// </summary>
 internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
 {
     private readonly ScramKeyCache _keys = new();
 
-    /// <returns>A login counts as a transaction.</returns>
-    /// <exception cref="BenchException">One was refused.</exception>
+    /// <returns>The results, with each login counted as a transaction.</returns>
+    /// <exception cref="BenchException">A login failed.</exception>
     internal async Task<PgbenchOutput> RunAsync(
         BenchTarget target,
         int clients,
@@ -29,7 +29,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         var begin = Stopwatch.GetTimestamp();
         var end = begin + (seconds * Stopwatch.Frequency);
 
-        // Each has a thread of its own, which waits in the kernel: that costs least.
+        // One blocking thread per client has the lowest overhead.
         var logins = await Task.WhenAll(
             Enumerable
                 .Range(0, clients)
@@ -74,7 +74,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         socket.Connect(postgres.Host, target.Port);
 
-        // The database has none here.
+        // Direct connections to the database do not use TLS.
         using Stream stream = tls && target.Pid is not null ? Encrypt(socket, buffer) : new NetworkStream(socket);
         using MessageAssembler messages = new(buffer.Length);
         BackendLogin login = new(ServerCredentials.FromPassword(postgres.User, postgres.UserPassword), _keys);
@@ -97,7 +97,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         stream.Write(output.WrittenSpan);
     }
 
-    /// <summary>Reads until there is something to say, or the login is over.</summary>
+    /// <summary>Reads until there is a response to send or the login has finished.</summary>
     private static LoginStep Answer(
         Stream stream,
         byte[] buffer,
@@ -118,7 +118,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
                 if (result == AssembleResult.NeedMore)
                     break;
                 if (result != AssembleResult.Message)
-                    throw new IOException("what came is no message of PostgreSQL's protocol");
+                    throw new IOException("received an invalid PostgreSQL protocol message");
                 step = login.Receive(type, body, output);
                 chunk = chunk[consumed..];
             }
@@ -133,8 +133,8 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         FrontendMessages.WriteSslRequest(request);
         socket.Send(request.WrittenSpan);
         if (socket.Receive(buffer, 1, SocketFlags.None) != 1 || buffer[0] != 'S')
-            throw new IOException("the pooler has no TLS");
-#pragma warning disable CA5359 // The comparison made this certificate itself, and the connection stays on this machine.
+            throw new IOException("the pooler does not accept TLS");
+#pragma warning disable CA5359 // The benchmark generated this certificate, and the connection is local.
         SslStream stream = new(new NetworkStream(socket), false, (_, _, _, _) => true);
 #pragma warning restore CA5359
         stream.AuthenticateAsClient("localhost");

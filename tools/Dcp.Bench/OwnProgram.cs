@@ -3,28 +3,29 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench;
 
-/// <summary>This same program, started again as the user that databases run as.</summary>
+/// <summary>Launches another instance of this executable, as the user that runs the databases.</summary>
 internal static class OwnProgram
 {
-    /// <summary>Stands for it in a command of <see cref="BenchProgram"/>.</summary>
+    /// <summary>Placeholder for this executable in a <see cref="BenchProgram"/> command.</summary>
     internal const string Word = "{dcp}";
 
     internal static string Version { get; } =
         $"dcp {typeof(OwnProgram).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}";
 
-    /// <param name="files">The configuration, then all other files.</param>
+    /// <param name="files">The configuration file first, then any other files.</param>
     internal static BenchProgram Serve(params (string Name, string Text)[] files) =>
         new("dcp", Version, [Word, "serve", $"{{directory}}/{files[0].Name}"], files);
 
-    /// <param name="scratch">Directory for a copy of the program, in case that user cannot access the original, for
-    /// instance in root's home.</param>
+    /// <param name="scratch">
+    /// Receives a copy of the executable if that user cannot access the original, for example in root's home directory.
+    /// </param>
     public static IReadOnlyList<string> Command(string scratch)
     {
-        var program = Environment.ProcessPath ?? throw new BenchException("this program's own file is unknown");
+        var program = Environment.ProcessPath ?? throw new BenchException("could not find the dcp executable");
         if (!IsOpen(program))
             program = Copy(program, scratch);
 
-        // Started as 'dotnet dcp.dll', the program is dotnet.
+        // When started as 'dotnet dcp.dll', the executable is dotnet.
         return Path.GetFileNameWithoutExtension(program) == "dotnet"
             ? [program, Path.Combine(AppContext.BaseDirectory, "dcp.dll")]
             : [program];

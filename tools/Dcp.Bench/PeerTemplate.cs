@@ -3,10 +3,9 @@ using System.Text;
 namespace Dcp.Bench;
 
 /// <summary>
-/// Start command and configuration of another pooler, from a file: <c>command = ...</c>, <c>version = ...</c>, then its
-/// configuration files, each after a line <c>--- NAME</c>. Words in braces are placeholders for values that differ
-/// between runs (<see cref="Words"/>). A line that begins with <c>?tls</c> or <c>?plain</c> applies only with or
-/// without --tls.
+/// A file that describes how to run another pooler: <c>command = ...</c>, <c>version = ...</c>, then its configuration
+/// files, each introduced by a line <c>--- NAME</c>. For placeholders and conditional lines, see
+/// <see cref="BenchProgram"/>.
 /// </summary>
 internal sealed record PeerTemplate(
     string Name,
@@ -49,7 +48,7 @@ internal sealed record PeerTemplate(
                 head.GetValueOrDefault("version", ""),
                 [.. files.Select(file => (file.Name, file.Text.ToString()))]
             )
-            : throw new BenchException($"--peer {path}: a line 'command = PROGRAM ARGUMENTS' is missing");
+            : throw new BenchException($"--peer {path}: missing line 'command = PROGRAM ARGUMENTS'");
     }
 
     /// <exception cref="Workload.Database.DatabaseUnavailableException">The program is missing.</exception>

@@ -4,7 +4,7 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Bench;
 
-/// <summary>pgbench against the scratch database, directly or through a pooler.</summary>
+/// <summary>Runs pgbench against the scratch database, directly or through a pooler.</summary>
 internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, CancellationToken cancellation)
 {
     private static readonly int s_mostThreads = Math.Min(new ProcFiles().Cores(), 4);
@@ -27,8 +27,8 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         }
     }
 
-    /// <summary>One run of the script, or of logins.</summary>
-    /// <exception cref="BenchException">pgbench's complaint, or the reason why a login failed.</exception>
+    /// <summary>Runs the workload once.</summary>
+    /// <exception cref="BenchException">pgbench or a login failed.</exception>
     public async Task<BenchSample> RunAsync(
         BenchTarget target,
         string work,
@@ -47,9 +47,9 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         var cpu = target.ReadCpu() - before;
         var databaseCpu = BenchTarget.ReadCpuOf(postgres.Pid) - databaseBefore;
 
-        // Without a single transaction the report has no rate.
+        // pgbench reports no rate if no transaction completed.
         if (report is null)
-            throw new BenchException($"no transaction in {seconds} s");
+            throw new BenchException($"no transactions completed in {seconds} s");
         var percentiles = latency ? files.Read() : null;
         return new BenchSample(
             report.Transactions,
@@ -87,7 +87,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         if (latency)
             arguments.AddRange(["-l", $"--log-prefix={files.Prefix}"]);
 
-        // The database has no TLS here.
+        // Direct connections to the database do not use TLS.
         return await RunAsync(target.Port, options.Tls && target.Pid is not null, arguments);
     }
 
@@ -109,6 +109,6 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         var lines = error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         return lines.FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase))
             ?? lines.LastOrDefault()
-            ?? "pgbench failed without a word";
+            ?? "pgbench failed with no error message";
     }
 }

@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Bench;
 
-/// <summary>
-/// pgbench's files: its script, and its log of transactions, one file a thread. They go away with this.
-/// </summary>
+/// <summary>A temporary directory for pgbench's script and per-thread transaction logs.</summary>
 internal sealed class PgbenchFiles : IDisposable
 {
     private readonly string _directory = System.IO.Directory.CreateTempSubdirectory("dcp-bench-log-").FullName;
@@ -14,7 +12,7 @@ internal sealed class PgbenchFiles : IDisposable
     /// <summary>For pgbench's <c>--log-prefix</c>.</summary>
     public string Prefix => Path.Combine(_directory, "log");
 
-    /// <summary>Percentiles over all transactions, and the longest, in milliseconds; null when there is none.</summary>
+    /// <summary>Latency percentiles and maximum, in milliseconds; null if no transaction was logged.</summary>
     public (double P50, double P99, double Longest)? Read()
     {
         List<int> microseconds =
@@ -32,6 +30,6 @@ internal sealed class PgbenchFiles : IDisposable
 
     public void Dispose() => System.IO.Directory.Delete(_directory, recursive: true);
 
-    // client number latency script seconds microseconds
+    // Log format: client_id transaction_no time script_no time_epoch time_us
     private static int ParseLatency(string line) => int.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture);
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.Bench;
 
-/// <summary>The figures of pgbench's report. Failed transactions are reported since version 15.</summary>
+/// <summary>The values in pgbench's summary. Only pgbench 15 and later report failed transactions.</summary>
 /// <param name="LatencyAverage">In milliseconds.</param>
 internal sealed partial record PgbenchOutput(
     long Transactions,
@@ -12,7 +12,7 @@ internal sealed partial record PgbenchOutput(
     double LatencyAverage
 )
 {
-    /// <summary>Null when the text is no complete report.</summary>
+    /// <summary>Returns null if the text is not a complete summary.</summary>
     public static PgbenchOutput? Parse(string text)
     {
         var transactions = TransactionsLine().Match(text);
@@ -35,7 +35,7 @@ internal sealed partial record PgbenchOutput(
     [GeneratedRegex(@"^number of failed transactions: (\d+)", RegexOptions.Multiline)]
     private static partial Regex FailedLine();
 
-    // The first of the two lines that versions before 14 print counts the connecting too; take the one that does not.
+    // Before version 14, pgbench prints two rates. Use the one that excludes connection time.
     [GeneratedRegex(
         @"^tps = ([\d.]+) \((?:without initial connection time|including reconnection times|excluding connections establishing)\)",
         RegexOptions.Multiline

@@ -2,10 +2,10 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench;
 
-/// <summary>PgBouncer and dcp with the same configuration, and the values for all poolers.</summary>
+/// <summary>Configures PgBouncer and dcp identically, and supplies the template values for all poolers.</summary>
 internal static class Poolers
 {
-    /// <summary>A client that disconnects and reconnects at once may count twice for a moment.</summary>
+    /// <summary>Headroom, because a client that reconnects immediately may briefly be counted twice.</summary>
     private const int SpareClients = 1000;
 
     private const string Ini = """
@@ -53,7 +53,7 @@ internal static class Poolers
         };
     }
 
-    /// <summary>A pooler with the values for this comparison and this database.</summary>
+    /// <summary>Fills in a pooler's template values for this benchmark and database.</summary>
     /// <param name="port">Overrides the database's port.</param>
     internal static BenchProgram For(
         this BenchProgram pooler,
@@ -81,6 +81,6 @@ internal static class Poolers
     private static string FindPgBouncer() =>
         BenchProgram.Find("pgbouncer")
         ?? throw new BenchException(
-            "PgBouncer is not installed (Debian, Ubuntu: apt-get install pgbouncer); --targets names others"
+            "PgBouncer is not installed (Debian, Ubuntu: apt-get install pgbouncer); install it or change --targets"
         );
 }

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Dcp.Bench;
 
-/// <summary>A comparison of several works: a row for each, with the ratios of dcp to the other poolers.</summary>
+/// <summary>Prints a row for each workload, with the ratios of dcp to the other poolers.</summary>
 internal static class WorksTable
 {
     private static readonly (string Heading, Func<BenchRatio, Spread?> Value)[] s_ratios =
@@ -50,7 +50,7 @@ internal static class WorksTable
 
         console.Write(table);
         if (series.Any(one => LeavesState(one.Work)))
-            console.WriteLine("* depends on session state, which PgBouncer passes on to other clients");
+            console.WriteLine("* depends on session state, which PgBouncer leaks to other clients");
         foreach (var worst in ratios.GroupBy(one => one.Peer, (_, all) => all.MinBy(one => one.Throughput.Median)!))
             console.WriteLine($"lowest throughput: {worst.Throughput.Median:0.00} of {worst.Peer}'s ({worst.Work})");
         foreach (var one in series.Where(one => one.Error is not null))

@@ -4,15 +4,15 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.Workload;
 
-/// <summary>Makes a workload's tables and data in a database.</summary>
+/// <summary>Creates a workload's tables and loads its data.</summary>
 internal sealed class WorkloadSetup(TimeProvider time)
 {
     private const string Name = "dcp workload init";
 
-    /// <summary>Creates the data again, in the same size.</summary>
-    /// <param name="runArguments">Those of the run, of which the data may need some.</param>
-    /// <exception cref="WorkloadInputException">There is none of this workload.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached, or refused something.</exception>
+    /// <summary>Reloads the data at the same size.</summary>
+    /// <param name="runArguments">The run's arguments, some of which may apply to the data.</param>
+    /// <exception cref="WorkloadInputException">The workload's data has not been loaded.</exception>
+    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
     public async Task RunAgainAsync(
         string workloadName,
         string uri,
@@ -35,20 +35,20 @@ internal sealed class WorkloadSetup(TimeProvider time)
             );
             arguments = data?.InitArguments
                 ?? throw new WorkloadInputException(
-                    $"there is no data to make again{WorkloadRegistry.HintForMissingTable(workloadName)}"
+                    $"there is no data to reload{WorkloadRegistry.HintForMissingTable(workloadName)}"
                 );
         }
 
         await RunAsync(workloadName, uri, arguments, Silent, cancellation);
     }
 
-    /// <param name="arguments">Of the workload's <see cref="IWorkload.InitArguments"/>, those that differ from the
-    /// default.</param>
-    /// <param name="progress">Gets a message for each step.</param>
+    /// <param name="arguments">The <see cref="IWorkload.InitArguments"/> that differ from their defaults.</param>
+    /// <param name="progress">Receives a message for each step.</param>
     /// <returns>Duration of the initialization.</returns>
-    /// <exception cref="WorkloadInputException">The workload, URI or an argument is wrong, or other tables are in the
-    /// way.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached, or refused something.</exception>
+    /// <exception cref="WorkloadInputException">
+    /// The workload, URI or an argument is invalid, or unrelated tables have the same names.
+    /// </exception>
+    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
     public async Task<TimeSpan> RunAsync(
         string workloadName,
         string uri,
@@ -61,7 +61,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
         var checkedArguments = WorkloadArguments.Check(workload.InitArguments, arguments);
         var target = PostgresUri.Parse(uri);
         if (target.Ignored.Count > 0)
-            progress.Report($"ignored of the URI: {string.Join(", ", target.Ignored)}");
+            progress.Report($"ignored URI parameters: {string.Join(", ", target.Ignored)}");
         var began = time.GetTimestamp();
         await ConnectionFactory.VisitAsync(
             target,

@@ -4,11 +4,13 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.Workload;
 
-/// <summary>Checks a workload's data in a database.</summary>
+/// <summary>Checks a workload's data for consistency.</summary>
 internal static class WorkloadVerification
 {
-    /// <exception cref="WorkloadInputException">The workload or URI is wrong, or there is nothing to check.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached, or refused something.</exception>
+    /// <exception cref="WorkloadInputException">
+    /// The workload or URI is invalid, or there is nothing to check.
+    /// </exception>
+    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
     public static Task<IReadOnlyList<WorkloadCheck>> RunAsync(
         string workloadName,
         string uri,

@@ -1,6 +1,6 @@
 namespace Dcp.Bench.Balancer;
 
-/// <summary>Options of a comparison of dcp with HAProxy.</summary>
+/// <summary>Options for the benchmark of dcp against HAProxy.</summary>
 internal sealed record BalancerOptions
 {
     internal const string Haproxy = "haproxy";
@@ -13,18 +13,18 @@ internal sealed record BalancerOptions
 
     public int Rounds { get; init; }
 
-    /// <summary>Length of one run.</summary>
+    /// <summary>Duration of each run.</summary>
     public int Seconds { get; init; }
 
     public int Scale { get; init; }
 
-    /// <summary>Server connections of a front, all poolers together.</summary>
+    /// <summary>Total number of server connections across all poolers of a stack.</summary>
     public int Pool { get; init; }
 
-    /// <summary>Threads of HAProxy; 0 leaves it to HAProxy, which takes one for each core.</summary>
+    /// <summary>HAProxy's thread count; 0 uses its default of one per core.</summary>
     public int HaproxyThreads { get; init; }
 
-    /// <summary>Parts to measure, of <see cref="All"/>.</summary>
+    /// <summary>The parts to run, a subset of <see cref="All"/>.</summary>
     public IReadOnlyList<string> Parts { get; init; } = [];
 
     internal const string Passthrough = "passthrough";

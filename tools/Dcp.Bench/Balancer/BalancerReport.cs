@@ -1,7 +1,7 @@
 namespace Dcp.Bench.Balancer;
 
-/// <summary>Connections made one after the other by a few clients: each sends a byte, gets it back, and ends.</summary>
-/// <param name="CpuMicroseconds">CPU of the balancer for one of them.</param>
+/// <summary>Connection rate of a few clients that repeatedly connect, echo one byte and disconnect.</summary>
+/// <param name="CpuMicroseconds">The load balancer's CPU time per connection.</param>
 internal sealed record ConnectSample(
     string Target,
     long Connections,
@@ -13,10 +13,10 @@ internal sealed record ConnectSample(
     public override string ToString() => $"{ConnectionsPerSecond:N0}/s, {CpuMicroseconds:0.0} µs CPU each";
 }
 
-/// <summary>One of two targets dies under clients that connect again and again.</summary>
-/// <param name="Failed">New connections that failed after the death.</param>
-/// <param name="LastErrorMilliseconds">From the death to the last of them; 0 if there was none.</param>
-/// <param name="SlowestMilliseconds">The longest that a new connection took that succeeded.</param>
+/// <summary>The result of killing one of two backends while clients keep reconnecting.</summary>
+/// <param name="Failed">Connection attempts that failed after the kill.</param>
+/// <param name="LastErrorMilliseconds">Time from the kill to the last failed attempt; 0 if none failed.</param>
+/// <param name="SlowestMilliseconds">Duration of the slowest successful connection.</param>
 internal sealed record OutageSample(
     string Target,
     long Connections,
@@ -26,12 +26,14 @@ internal sealed record OutageSample(
 )
 {
     public override string ToString() =>
-        $"{Target}: {Failed} of {Connections + Failed} new connections failed, the last {LastErrorMilliseconds:N0} ms after; the slowest took {SlowestMilliseconds:N0} ms";
+        $"{Target}: {Failed} of {Connections + Failed} new connections failed, "
+        + $"the last {LastErrorMilliseconds:N0} ms after the outage began; "
+        + $"the slowest took {SlowestMilliseconds:N0} ms";
 }
 
-/// <summary>All that the comparison with HAProxy found, with the conditions under which it holds.</summary>
-/// <param name="Passthrough">pgbench through either, straight to the database.</param>
-/// <param name="Front">pgbench through HAProxy and two PgBouncers, and through one dcp.</param>
+/// <summary>Results and test conditions of the benchmark against HAProxy.</summary>
+/// <param name="Passthrough">pgbench through each load balancer, with no pooler behind it.</param>
+/// <param name="Front">pgbench through HAProxy and two PgBouncers, and through a single dcp.</param>
 internal sealed record BalancerReport(
     DateTimeOffset Started,
     BenchMachine Machine,

@@ -1,8 +1,8 @@
 namespace Dcp.Bench.Balancer;
 
 /// <summary>
-/// Compares dcp with HAProxy: forwarding pgbench, accepting connections, the death of a target, and the whole front
-/// with poolers. Both are restarted for each part, and take turns within it.
+/// Benchmarks dcp against HAProxy: forwarding pgbench traffic, connection rate, a backend outage, and the full stack
+/// with poolers. Both are restarted for each part and take turns within it.
 /// </summary>
 internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
 {
@@ -15,7 +15,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
 
     private readonly List<BenchTarget> _targets = [];
 
-    /// <exception cref="BenchException">A program is missing or did not start.</exception>
+    /// <exception cref="BenchException">An executable is missing or failed to start.</exception>
     internal async Task<BalancerReport> RunAsync()
     {
         var balancers = await Balancers.FindAsync(options.HaproxyThreads, run.Cancellation);
@@ -82,7 +82,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         );
     }
 
-    /// <summary>One dcp has the pool that the two PgBouncers have together.</summary>
+    /// <summary>dcp gets as many server connections as the two PgBouncers together.</summary>
     private async Task<IReadOnlyList<BenchSeries>> FrontAsync(Balancers balancers, BenchPeers peers, Pgbench pgbench)
     {
         await using BenchPrograms programs = new();

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Dcp.Bench.Balancer;
 
-/// <summary>The comparison with HAProxy, for people.</summary>
+/// <summary>Prints the results of the benchmark against HAProxy.</summary>
 internal static class BalancerTable
 {
     internal static void Write(IAnsiConsole console, BalancerReport report)
@@ -10,7 +10,9 @@ internal static class BalancerTable
         BenchTable.WriteConditions(console, report.Machine, report.Targets);
         var options = report.Options;
         console.WriteLine(
-            $"{options.Rounds} rounds of {options.Seconds} s, scale {options.Scale}; HAProxy's threads: {(options.HaproxyThreads > 0 ? $"{options.HaproxyThreads}" : "its own choice")}; median (range)"
+            $"{options.Rounds} rounds of {options.Seconds} s, scale {options.Scale}; "
+                + $"HAProxy threads: {(options.HaproxyThreads > 0 ? $"{options.HaproxyThreads}" : "default")}; "
+                + "median (range)"
         );
         if (report.Passthrough.Count > 0)
             BenchTable.WriteSeries(

@@ -1,11 +1,9 @@
 namespace Dcp.Bench.Balancer;
 
-/// <summary>
-/// HAProxy and dcp in front of ports of this machine, with the checks and time limits of a usual front.
-/// </summary>
-/// <param name="haproxy">The program.</param>
-/// <param name="version">HAProxy's.</param>
-/// <param name="threads">HAProxy's; 0 leaves it to HAProxy.</param>
+/// <summary>Configures HAProxy and dcp in front of local ports, with typical health checks and timeouts.</summary>
+/// <param name="haproxy">Path of the HAProxy executable.</param>
+/// <param name="version">HAProxy's version.</param>
+/// <param name="threads">HAProxy's thread count; 0 uses its default.</param>
 internal sealed class Balancers(string haproxy, string version, int threads)
 {
     private const int MaxConnections = 4000;

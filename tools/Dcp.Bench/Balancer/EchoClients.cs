@@ -3,8 +3,8 @@ using System.Net.Sockets;
 
 namespace Dcp.Bench.Balancer;
 
-/// <summary>Clients that connect, send a byte, wait for it to come back, and do so again.</summary>
-/// <param name="pause">Between two connections of a client.</param>
+/// <summary>Clients that repeatedly connect, send a byte and wait for the echo.</summary>
+/// <param name="pause">Delay between a client's connections.</param>
 internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimeProvider time)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
@@ -13,15 +13,15 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
     private long _connections;
     private long _slowest;
 
-    /// <summary>Those that succeeded.</summary>
+    /// <summary>Number of successful connections.</summary>
     internal long Connections => Interlocked.Read(ref _connections);
 
-    /// <summary>When others failed: timestamps.</summary>
+    /// <summary>Timestamps of the failed attempts.</summary>
     internal IReadOnlyCollection<long> Errors => _errors;
 
     internal TimeSpan Slowest => TimeSpan.FromTicks(Interlocked.Read(ref _slowest));
 
-    /// <summary>Runs until <paramref name="stop"/> is cancelled, then waits for the open connections.</summary>
+    /// <summary>Runs until <paramref name="stop"/> is canceled, then waits for open connections to finish.</summary>
     internal Task RunAsync(CancellationToken stop) =>
         Task.WhenAll(Enumerable.Range(0, clients).Select(_ => Task.Run(() => LoopAsync(stop), CancellationToken.None)));
 

@@ -3,9 +3,7 @@ using System.Net.Sockets;
 
 namespace Dcp.Bench.Balancer;
 
-/// <summary>
-/// A target in this process that says every byte again once and ends; it can die as a killed process does.
-/// </summary>
+/// <summary>An in-process backend that echoes one read and closes the connection. It can simulate a crash.</summary>
 internal sealed class EchoTarget : IDisposable
 {
     private readonly Socket _listener;
@@ -24,7 +22,7 @@ internal sealed class EchoTarget : IDisposable
 
     internal int Port { get; }
 
-    /// <summary>Connections are refused from now on, and those that there are break.</summary>
+    /// <summary>Stops listening and resets all open connections.</summary>
     internal void Die()
     {
         _listener.Dispose();
@@ -79,7 +77,7 @@ internal sealed class EchoTarget : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // A checker that only connects, or our own death.
+            // A TCP health check that only connects, or the simulated crash.
         }
 
         lock (_gate)

@@ -5,14 +5,14 @@ using Npgsql;
 
 namespace Dcp.Bench.Copy;
 
-/// <summary>A table of so many megabytes, and clients that copy it out, or as much in, all at once.</summary>
+/// <summary>A table of a given size, and concurrent clients that copy it out or copy the same amount in.</summary>
 internal sealed class CopyClients(ScratchPostgres postgres, int count, int megabytes, CancellationToken cancellation)
 {
     private readonly byte[] _megabyte = CopyRows.MakeMegabyte();
 
     private long Rows => (long)CopyRows.PerMegabyte * megabytes;
 
-    /// <exception cref="BenchException">The database refused.</exception>
+    /// <exception cref="BenchException">The database rejected the login.</exception>
     internal async Task PrepareAsync()
     {
         await using var direct = await OpenAsync(postgres.Port, 1);
@@ -25,13 +25,13 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
             await connection.RunAsync($"create unlogged table {Into(client)} (line text)", cancellation);
     }
 
-    /// <returns>Time until the last client had received everything.</returns>
-    /// <exception cref="BenchException">One got an error, or too few bytes.</exception>
+    /// <returns>Time until the last client received all data.</returns>
+    /// <exception cref="BenchException">A client got an error or the wrong number of bytes.</exception>
     internal Task<TimeSpan> CopyOutAsync(int port) => AllAsync(port, ReadAsync);
 
-    /// <summary>Each into a table of its own.</summary>
-    /// <returns>Time until the last client had the server's confirmation.</returns>
-    /// <exception cref="BenchException">One got an error, or a table has other rows than it was sent.</exception>
+    /// <summary>Each client copies into its own table.</summary>
+    /// <returns>Time until the server confirmed the last COPY.</returns>
+    /// <exception cref="BenchException">A client got an error, or a table has the wrong row count.</exception>
     internal async Task<TimeSpan> CopyInAsync(int port)
     {
         await using var direct = await OpenAsync(postgres.Port, 1);
@@ -43,7 +43,7 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
         {
             var rows = await connection.AskAsync<long>($"select count(*) from {Into(client)}", cancellation);
             if (rows != Rows)
-                throw new BenchException($"{Into(client)} has {rows} rows of the {Rows} that were sent");
+                throw new BenchException($"{Into(client)} has {rows} rows, but {Rows} were sent");
         }
 
         return took;
@@ -83,7 +83,7 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
             total += read;
         var expected = CopyRows.Header.Length + (Rows * CopyRows.RowBytes) + CopyRows.Trailer.Length;
         if (total != expected)
-            throw new BenchException($"client {client} got {total} bytes of {expected}");
+            throw new BenchException($"client {client} received {total} bytes, expected {expected}");
     }
 
     private async Task WriteAsync(NpgsqlConnection connection, int client)

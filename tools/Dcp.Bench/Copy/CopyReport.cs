@@ -3,10 +3,9 @@ using System.Text.Json.Serialization;
 namespace Dcp.Bench.Copy;
 
 /// <summary>One round of COPY through one target, in one direction.</summary>
-/// <param name="MegabytesPerSecond">Of 1,000,000 bytes, all clients together.</param>
-/// <param name="CpuMicroseconds">CPU of the pooler, user and system, for a megabyte; null without a pooler.</param>
-/// <param name="PeakBytes">Growth of the pooler's resident memory during the round, at its peak; null without a
-/// pooler.</param>
+/// <param name="MegabytesPerSecond">Total for all clients. A megabyte is 1,000,000 bytes.</param>
+/// <param name="CpuMicroseconds">The pooler's user and system CPU time per megabyte; null without a pooler.</param>
+/// <param name="PeakBytes">Peak growth of the pooler's resident memory during the round; null without a pooler.</param>
 internal sealed record CopySample(
     double MegabytesPerSecond,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] double? CpuMicroseconds,
@@ -20,9 +19,9 @@ internal sealed record CopySample(
 /// <param name="Direction"><c>out</c> or <c>in</c>.</param>
 internal sealed record CopySeries(string Direction, string Target, string Version, IReadOnlyList<CopySample> Samples);
 
-/// <summary>COPY both ways, side by side.</summary>
-/// <param name="Clients">As many at once.</param>
-/// <param name="Megabytes">Data that each client moves in each round.</param>
+/// <summary>Results of the COPY benchmark in both directions.</summary>
+/// <param name="Clients">Number of concurrent clients.</param>
+/// <param name="Megabytes">Data transferred per client and round.</param>
 internal sealed record CopyReport(
     DateTimeOffset Started,
     BenchMachine Machine,

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Dcp.Bench.Copy;
 
 /// <summary>
-/// Rows of one text column in COPY's binary form (PostgreSQL's documentation of COPY, "Binary Format"); 1,000 bytes
-/// each.
+/// Rows of 1,000 bytes with one text column, in COPY's binary format (see "Binary Format" in PostgreSQL's documentation
+/// of COPY).
 /// </summary>
 internal static class CopyRows
 {
@@ -15,7 +15,7 @@ internal static class CopyRows
     /// <summary>Signature, no flags, no extension.</summary>
     internal static readonly byte[] Header = [.. "PGCOPY\n"u8, 0xff, .. "\r\n\0"u8, 0, 0, 0, 0, 0, 0, 0, 0];
 
-    /// <summary>-1 columns: the end.</summary>
+    /// <summary>A field count of -1 marks the end.</summary>
     internal static readonly byte[] Trailer = [0xff, 0xff];
 
     internal static byte[] MakeMegabyte()

@@ -1,6 +1,6 @@
 namespace Dcp.Bench.Copy;
 
-/// <summary>COPY out and in through each target.</summary>
+/// <summary>Measures COPY TO and COPY FROM through each target.</summary>
 internal sealed class CopyRunner(CopyOptions options, BenchRun run)
 {
     public async Task<CopyReport> RunAsync()

@@ -2,15 +2,12 @@ using System.Globalization;
 
 namespace Dcp.Bench.Copy;
 
-/// <summary>
-/// The most memory a process had resident since a moment, from Linux's own record of it (proc(5), VmHWM and
-/// clear_refs).
-/// </summary>
+/// <summary>Reads a process's peak resident memory from Linux (VmHWM and clear_refs in proc(5)).</summary>
 internal static class PeakMemory
 {
-    /// <summary>From now on only what follows counts.</summary>
-    /// <returns>The resident memory now, in bytes.</returns>
-    /// <exception cref="BenchException">The process has ended, or belongs to another user.</exception>
+    /// <summary>Resets the peak.</summary>
+    /// <returns>The current resident memory, in bytes.</returns>
+    /// <exception cref="BenchException">The process has exited or belongs to another user.</exception>
     internal static long Restart(int pid)
     {
         try
@@ -19,7 +16,7 @@ internal static class PeakMemory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new BenchException($"the peak of process {pid}'s memory cannot be reset: {e.Message}");
+            throw new BenchException($"could not reset the peak memory of process {pid}: {e.Message}");
         }
 
         return Read(pid, "VmRSS:");
@@ -42,7 +39,7 @@ internal static class PeakMemory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidOperationException)
         {
-            throw new BenchException($"the memory of process {pid} cannot be read: {e.Message}");
+            throw new BenchException($"could not read the memory usage of process {pid}: {e.Message}");
         }
     }
 }

@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace Dcp.Bench.Cores;
 
-/// <summary>Keeps a thread on one processor.</summary>
+/// <summary>Sets a thread's CPU affinity.</summary>
 internal static unsafe partial class Affinity
 {
-    /// <summary>The calling thread stays on this one from now on.</summary>
-    /// <exception cref="BenchException">The system does not let it.</exception>
+    /// <summary>Pins the calling thread to a processor.</summary>
+    /// <exception cref="BenchException">The system rejected the request.</exception>
     public static void Pin(int processor)
     {
         const int Words = 16;
@@ -14,7 +14,7 @@ internal static unsafe partial class Affinity
         new Span<ulong>(mask, Words).Clear();
         mask[processor / 64] = 1UL << (processor % 64);
         if (SetAffinity(0, Words * sizeof(ulong), mask) != 0)
-            throw new BenchException($"a thread cannot be kept on processor {processor}");
+            throw new BenchException($"could not pin a thread to processor {processor}");
     }
 
     [LibraryImport("libc", EntryPoint = "sched_setaffinity")]

@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.Bench.Cores;
 
 /// <summary>
-/// A client that says its name, and asks its next query when the last one is answered: as pgbench -S, but without a
-/// thread.
+/// A closed-loop client like pgbench -S, but without a thread. It sets application_name and sends each query when the
+/// previous one completes.
 /// </summary>
 /// <param name="quota">Shared limit on the number of transactions; null for none.</param>
 internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = null) : MemoryScript
@@ -26,7 +26,7 @@ internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = nu
         return quota?.TryBegin() != false ? request : default(ReadOnlyMemory<byte>);
     }
 
-    /// <summary>Checks a login's end, or a reply that came in pieces. After an error the client stops.</summary>
+    /// <summary>Detects the end of a login or of a fragmented reply. The client stops after an error.</summary>
     private bool IsReady(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IndexOf("SERROR\0"u8) < 0 && bytes.IndexOf("SFATAL\0"u8) < 0)

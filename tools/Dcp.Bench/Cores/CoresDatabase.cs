@@ -6,12 +6,13 @@ using Dcp.Simulation;
 namespace Dcp.Bench.Cores;
 
 /// <summary>
-/// A database that accepts all logins, reports the same parameters as PostgreSQL, and answers at once. The statements
-/// of <see cref="CoresRequests"/> get one row. All others are dcp's own, and get an empty result.
+/// A mock database that accepts every login, reports the same parameters as PostgreSQL, and responds immediately. The
+/// statements of <see cref="CoresRequests"/> return one row. All others come from dcp itself and return an empty
+/// result.
 /// </summary>
 internal sealed class CoresDatabase : MemoryScript
 {
-    // The OID and the length of a type.
+    // A type's OID and length.
     private const string Int4 = "\0\0\0\u0017\0\u0004";
     private const string Text = "\0\0\0\u0019\u00ff\u00ff";
 
@@ -48,7 +49,7 @@ internal sealed class CoresDatabase : MemoryScript
     private static readonly byte[] s_noColumns = Message('T', "\0\0");
     private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
 
-    /// <summary>The row that tells dcp of a catalogue with nothing in it.</summary>
+    /// <summary>The row that reports an empty catalog to dcp.</summary>
     private static readonly byte[] s_emptyCatalogue = Message(
         'D',
         "\0\u0004\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010"
@@ -65,12 +66,12 @@ internal sealed class CoresDatabase : MemoryScript
         .. Message('C', "SELECT 1\0"),
     ];
 
-    /// <summary>The names under which <see cref="CoresRequests.Statement"/> is prepared, each with its zero.</summary>
+    /// <summary>The null-terminated names under which <see cref="CoresRequests.Statement"/> is prepared.</summary>
     private readonly List<byte[]> _names = [];
 
     private readonly ArrayBufferWriter<byte> _output = new();
 
-    /// <summary>The start of a message whose end has not arrived yet.</summary>
+    /// <summary>A partially received message.</summary>
     private byte[] _incomplete = [];
 
     private bool _in;
@@ -78,7 +79,7 @@ internal sealed class CoresDatabase : MemoryScript
 
     public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes)
     {
-        // The database's instructions are counted with the pooler's, so the commonest request needs few.
+        // The mock's instructions are counted with the pooler's, so the most common request has a fast path.
         if (bytes.SequenceEqual(CoresRequests.Query))
             return s_answer;
         if (_in)
@@ -87,7 +88,7 @@ internal sealed class CoresDatabase : MemoryScript
         return s_login;
     }
 
-    /// <summary>Latin-1 text as the body of a message.</summary>
+    /// <summary>Builds a message whose body is Latin-1 text.</summary>
     internal static byte[] Message(char type, string body)
     {
         var message = new byte[5 + body.Length];
@@ -116,7 +117,7 @@ internal sealed class CoresDatabase : MemoryScript
         return _output.WrittenMemory;
     }
 
-    /// <summary>Returns the last part of the answer. Earlier parts are already written.</summary>
+    /// <summary>Returns the last part of the response, after writing any earlier parts.</summary>
     private ReadOnlySpan<byte> AnswerMessage(ReadOnlySpan<byte> message)
     {
         var body = message[5..];
@@ -174,7 +175,7 @@ internal sealed class CoresDatabase : MemoryScript
         ReportName(body);
     }
 
-    /// <summary>Finds the name at the start of these bytes. -1 if it is not that of the clients' statement.</summary>
+    /// <summary>Looks up the statement name that starts these bytes; -1 if it is not the clients' statement.</summary>
     private int IndexOf(ReadOnlySpan<byte> bytes)
     {
         for (var i = 0; i < _names.Count; i++)
@@ -186,7 +187,9 @@ internal sealed class CoresDatabase : MemoryScript
         return -1;
     }
 
-    /// <summary>The clients' name is their only setting, so a message of dcp that contains it sets it.</summary>
+    /// <summary>
+    /// The clients set only application_name, so a message from dcp that contains the name must be setting it.
+    /// </summary>
     private void ReportName(ReadOnlySpan<byte> body)
     {
         if (body.IndexOf(s_clientName) >= 0)

@@ -1,14 +1,14 @@
 namespace Dcp.Bench.Cores;
 
 /// <summary>
-/// Predicts the throughput on more cores from measurements on one and two. Reactors are the customers of a closed queue
-/// with one server, the pool's lock: each works for a while by itself, then takes the lock (mean value analysis). The
-/// additional cost of a transaction on two cores comes from cache lines that the other core had last: one in two then,
-/// (n - 1) in n with n cores, so twice as much at most.
+/// Predicts throughput on more cores from measurements on one and two, by mean value analysis. Reactors are the
+/// customers of a closed queueing network whose only server is the pool's lock: each works on its own for a while, then
+/// takes the lock. The extra cost of a transaction on two cores comes from cache lines last used by the other core.
+/// That applies to 1/2 of shared lines on two cores and (n - 1)/n on n cores, so the cost at most doubles.
 /// </summary>
-/// <param name="Work">Microseconds of a transaction on one reactor, all in all.</param>
-/// <param name="Shared">Microseconds that it takes longer on two, waiting for the lock not counted.</param>
-/// <param name="Hold">Microseconds that it holds the lock, measured on two.</param>
+/// <param name="Work">Total microseconds per transaction on one reactor.</param>
+/// <param name="Shared">Extra microseconds on two reactors, excluding lock waits.</param>
+/// <param name="Hold">Microseconds that a transaction holds the lock, measured on two reactors.</param>
 internal sealed record CoresModel(double Work, double Shared, double Hold)
 {
     /// <summary>Throughput of n reactors divided by that of one.</summary>

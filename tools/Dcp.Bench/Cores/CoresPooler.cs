@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dcp.Bench.Cores;
 
-/// <summary>A whole pooler on the memory transport, whose database lives on its own reactors.</summary>
+/// <summary>A complete pooler on the in-memory transport, with a mock database on the same reactors.</summary>
 internal sealed class CoresPooler : IAsyncDisposable
 {
     private static readonly IPEndPoint s_front = new(IPAddress.Parse("10.0.0.9"), 6432);

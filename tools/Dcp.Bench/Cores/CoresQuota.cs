@@ -1,15 +1,15 @@
 namespace Dcp.Bench.Cores;
 
-/// <summary>So many transactions that the clients of one reactor do between them; on that reactor.</summary>
+/// <summary>A number of transactions shared by the clients of one reactor. Use it only on that reactor.</summary>
 internal sealed class CoresQuota(long transactions)
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _left = transactions;
 
-    /// <summary>All of them are done.</summary>
+    /// <summary>Completes when the quota is used up.</summary>
     internal Task Done => _done.Task;
 
-    /// <summary>False: there are none left to begin.</summary>
+    /// <summary>Returns false if the quota is used up.</summary>
     internal bool TryBegin()
     {
         if (_left == 0)
@@ -19,6 +19,6 @@ internal sealed class CoresQuota(long transactions)
         return true;
     }
 
-    /// <summary>Ends the run, because the cost of failed transactions says nothing.</summary>
+    /// <summary>Aborts the run, because the cost of failed transactions is meaningless.</summary>
     internal void Fail(string reason) => _done.TrySetException(new BenchException(reason));
 }

@@ -2,16 +2,17 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Bench.Cores;
 
-/// <summary>One run of a pooler with so many reactors.</summary>
-/// <param name="PerSecond">Transactions a second, by the wall clock.</param>
-/// <param name="PerCpuSecond">Transactions for each second of CPU that the process had: what other work on the machine
-/// takes does not count.</param>
-/// <param name="BusyCores">Cores that the process had, of those that it has reactors for.</param>
-/// <param name="Moves">Servers that changed their reactor, for each transaction.</param>
-/// <param name="Allocated">Bytes for each transaction.</param>
-/// <param name="Holds">Times that the pool's lock was taken for each transaction.</param>
-/// <param name="Contended">The part of them that found it held.</param>
-/// <param name="HoldMean">Nanoseconds, as are the others.</param>
+/// <summary>One run of a pooler with a given number of reactors.</summary>
+/// <param name="PerSecond">Transactions per second of wall-clock time.</param>
+/// <param name="PerCpuSecond">
+/// Transactions per second of the process's CPU time, which excludes background load.
+/// </param>
+/// <param name="BusyCores">Average number of cores that the process used.</param>
+/// <param name="Moves">Migrations of server connections between reactors, per transaction.</param>
+/// <param name="Allocated">Bytes per transaction.</param>
+/// <param name="Holds">Acquisitions of the pool's lock per transaction.</param>
+/// <param name="Contended">Fraction of acquisitions that found the lock held.</param>
+/// <param name="HoldMean">In nanoseconds, like the other hold times.</param>
 internal sealed record CoresSample(
     double PerSecond,
     double PerCpuSecond,
@@ -27,12 +28,12 @@ internal sealed record CoresSample(
 )
 {
     public override string ToString() =>
-        $"reactors, {PerSecond:0}/s, {BusyCores:0.00} cores, {1e6 / PerCpuSecond:0.00} us each";
+        $"event loops, {PerSecond:0}/s, {BusyCores:0.00} cores, {1e6 / PerCpuSecond:0.00} us each";
 }
 
 internal sealed record CoresSeries(int Clients, int Reactors, IReadOnlyList<CoresSample> Samples);
 
-/// <summary>The data path on one core and on more, side by side.</summary>
+/// <summary>Results of the benchmark of the data path on one or more cores.</summary>
 internal sealed record CoresReport(
     DateTimeOffset Started,
     BenchMachine Machine,
@@ -45,7 +46,7 @@ internal sealed record CoresReport(
     IReadOnlyList<CoresSeries> Series
 )
 {
-    /// <summary><see cref="CoresOptions.Transaction"/>.</summary>
+    /// <summary>See <see cref="CoresOptions.Transaction"/>.</summary>
     [JsonIgnore]
     public double? Transaction { get; init; }
 }
@@ -63,18 +64,18 @@ internal sealed record CoresOptions
 
     public int Rounds { get; init; }
 
-    /// <summary>Length of one run.</summary>
+    /// <summary>Duration of each run.</summary>
     public int Seconds { get; init; }
 
-    /// <summary>Keeps each reactor on one processor.</summary>
+    /// <summary>Pins each reactor to one processor.</summary>
     public bool Pinned { get; init; }
 
-    /// <summary>Measures the pool's lock.</summary>
+    /// <summary>Measures contention on the pool's lock.</summary>
     public bool Metered { get; init; }
 
-    /// <summary>Microseconds of CPU of a whole transaction, for which the model is computed too.</summary>
+    /// <summary>CPU microseconds of a complete transaction. The model is also computed for this cost.</summary>
     public double? Transaction { get; init; }
 
-    /// <summary>So many on one reactor, and no measurement.</summary>
+    /// <summary>Runs this many transactions on one reactor instead of measuring.</summary>
     public int? Transactions { get; init; }
 }

@@ -7,13 +7,13 @@ namespace Dcp.Bench.Cores;
 /// <param name="Next">Every later request.</param>
 internal sealed record CoresRequests(byte[] First, byte[] Next)
 {
-    /// <summary>An indexed read as an object mapper writes it.</summary>
+    /// <summary>An indexed read as an ORM would write it.</summary>
     internal const string Statement =
         "SELECT a.aid, a.bid, a.abalance, a.filler FROM pgbench_accounts AS a WHERE a.aid = $1 ORDER BY a.aid LIMIT 1";
 
     internal static readonly string[] Modes = ["simple", "extended", "prepared"];
 
-    /// <summary>The read of pgbench -S.</summary>
+    /// <summary>The query of pgbench -S.</summary>
     internal static readonly byte[] Query = Message('Q', "SELECT abalance FROM pgbench_accounts WHERE aid = 424242;\0");
 
     private static readonly byte[] s_execute = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];

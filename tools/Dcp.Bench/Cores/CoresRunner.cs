@@ -7,8 +7,8 @@ using Dcp.Simulation;
 namespace Dcp.Bench.Cores;
 
 /// <summary>
-/// Runs a whole pooler on the memory transport, with clients and a database that live on the pooler's own reactors: no
-/// kernel, no other process, and no threads but the reactors'. The rest is the pooler's own work, and the data that its
+/// Runs a complete pooler on the in-memory transport, with clients and a database on the pooler's own reactors. No
+/// kernel I/O, other process or other thread is involved, which leaves only the pooler's own work and the data that its
 /// reactors share.
 /// </summary>
 internal sealed class CoresRunner(CoresOptions options, BenchRun run)
@@ -49,8 +49,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     }
 
     /// <summary>
-    /// Runs a number of transactions on one reactor and nothing else, for tools that count the processor's instructions
-    /// (valgrind).
+    /// Runs a fixed number of transactions on one reactor, for instruction counters such as valgrind.
     /// </summary>
     internal static async Task CountAsync(CoresOptions options, long transactions, CancellationToken cancellation)
     {
@@ -86,7 +85,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         var cpuTime = after.Cpu - before.Cpu;
         double done = after.Transactions - before.Transactions;
         if (done == 0)
-            throw new BenchException("no transaction was done");
+            throw new BenchException("no transactions completed");
         var holds = Math.Max(meter?.Holds ?? 0, 1);
         return new CoresSample(
             done / elapsed,
@@ -121,8 +120,8 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     }
 
     /// <summary>
-    /// A clock that does not move. Otherwise a busy machine would add to the count: after each pause of the process,
-    /// servers look as if they had been idle, and get a check.
+    /// A stopped clock. With a real one, a busy machine would inflate the count: whenever the process is descheduled,
+    /// server connections appear to have been idle and are checked.
     /// </summary>
     private sealed class StandingClock : TimeProvider
     {

@@ -3,12 +3,12 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>Milliseconds in the best of several rounds. Other programs have delayed the slower ones.</summary>
+/// <summary>Returns the best time of several rounds, in milliseconds. Slower rounds reflect background load.</summary>
 internal static class BestTime
 {
     private const int Rounds = 3;
 
-    /// <summary>From start to end of one of this program's own commands.</summary>
+    /// <summary>Times one of dcp's own commands from start to exit.</summary>
     /// <exception cref="BenchException">The command failed.</exception>
     internal static async Task<double> OfCommandAsync(BenchProgram program, CancellationToken cancellation)
     {
@@ -39,7 +39,7 @@ internal static class BestTime
         return best;
     }
 
-    /// <summary>Of one round.</summary>
+    /// <summary>Times a single round.</summary>
     internal static async Task<double> MeasureAsync(Func<Task> workAsync)
     {
         var began = Stopwatch.GetTimestamp();

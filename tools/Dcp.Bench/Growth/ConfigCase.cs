@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>As many users as databases: read by <c>dcp check</c>, and by RELOAD.</summary>
+/// <summary>Times <c>dcp check</c> and RELOAD with many databases and as many users.</summary>
 internal sealed class ConfigCase(int size) : IGrowthCase
 {
     private const string Admin = "admin";

@@ -2,14 +2,14 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>Databases that are made from the entry <c>*</c>: each is visited once, then all are left alone.</summary>
+/// <summary>Creates databases from the <c>*</c> entry by connecting to each once, then leaves them idle.</summary>
 internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowthCase
 {
     private const int AtOnce = 8;
 
     private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(2);
 
-    /// <summary>Idle databases are looked after several times in it.</summary>
+    /// <summary>Long enough for several maintenance passes over the idle databases.</summary>
     private static readonly TimeSpan s_turn = TimeSpan.FromSeconds(0.5);
 
     public IReadOnlyList<string> Figures { get; } =

@@ -5,7 +5,7 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>A dcp with its own configuration, which accepts all logins without a password.</summary>
+/// <summary>A dcp process with its own configuration and trust authentication.</summary>
 internal sealed class GrowthPooler : IAsyncDisposable
 {
     private const int Rounds = 5;
@@ -17,11 +17,11 @@ internal sealed class GrowthPooler : IAsyncDisposable
     private GrowthPooler(BenchPrograms programs, BenchTarget target, string user) =>
         (_programs, _target, _user) = (programs, target, user);
 
-    /// <summary>CPU time that it has used, milliseconds.</summary>
+    /// <summary>CPU time used so far, in milliseconds.</summary>
     internal double CpuMs => _target.ReadCpu() / 1000;
 
-    /// <summary>In front of the databases of a scratch PostgreSQL.</summary>
-    /// <param name="name">The entry of [databases].</param>
+    /// <summary>Starts dcp in front of a scratch PostgreSQL.</summary>
+    /// <param name="name">Name of the database entry.</param>
     internal static Task<GrowthPooler> StartAsync(
         ScratchPostgres postgres,
         string name,
@@ -37,7 +37,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
             cancellation
         );
 
-    /// <exception cref="BenchException">The pooler ended, or does not listen.</exception>
+    /// <exception cref="BenchException">The pooler exited, or did not start listening in time.</exception>
     internal static async Task<GrowthPooler> StartAsync(
         BenchProgram program,
         string user,
@@ -56,8 +56,8 @@ internal sealed class GrowthPooler : IAsyncDisposable
         }
     }
 
-    /// <param name="entries">The section [databases], and others.</param>
-    /// <param name="user">May use the console.</param>
+    /// <param name="entries">The [databases] section and any other sections.</param>
+    /// <param name="user">The admin console user.</param>
     /// <param name="secrets">Lines of auth_file.</param>
     internal static BenchProgram Configure(string entries, string user, string secrets) =>
         OwnProgram.Serve(
@@ -85,7 +85,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _programs.DisposeAsync();
 
-    /// <exception cref="BenchException">The pooler refused the login.</exception>
+    /// <exception cref="BenchException">The pooler rejected the login.</exception>
     internal async Task<SimpleQueryClient> ConnectAsync(string database, CancellationToken cancellation)
     {
         try
@@ -94,7 +94,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
         }
         catch (Exception e) when (e is ServerErrorException or IOException)
         {
-            throw new BenchException($"a client of {database} was refused: {e.Message}");
+            throw new BenchException($"a client of {database} could not log in: {e.Message}");
         }
     }
 
@@ -109,8 +109,8 @@ internal sealed class GrowthPooler : IAsyncDisposable
     }
 
     /// <summary>
-    /// The longest time that a client waits for an answer while it asks again and again, in the best of some rounds:
-    /// what dcp does to it, it does in each, and the machine's other work does not.
+    /// Measures the maximum latency of a client that queries in a loop, and returns the best of several rounds. A delay
+    /// caused by dcp occurs in every round, but one caused by background load does not.
     /// </summary>
     internal static Task<double> LongestWaitAsync(
         SimpleQueryClient client,

@@ -2,25 +2,25 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>One figure at a size, at ten times that and at a hundred times.</summary>
-/// <param name="Size">The first of the sizes.</param>
-/// <param name="Milliseconds">One for each size.</param>
+/// <summary>One metric at 1, 10 and 100 times a base size.</summary>
+/// <param name="Size">The base size.</param>
+/// <param name="Milliseconds">One value per size.</param>
 internal sealed record GrowthRow(string What, int Size, IReadOnlyList<double> Milliseconds)
 {
     /// <summary>
-    /// The power of the size that the figure grows with, from the middle size to the largest: 1 is in proportion, 2 its
-    /// square. The smallest does not count, since there most is what has to be done once. Null: nothing was measured.
+    /// The growth exponent between the middle and the largest size: 1 is linear and 2 is quadratic. The smallest size
+    /// is ignored, because fixed costs dominate it. Null if a value was too small to measure.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public double? Exponent =>
         Milliseconds[1] > 0 && Milliseconds[2] > 0 ? Math.Log10(Milliseconds[2] / Milliseconds[1]) : null;
 }
 
-/// <summary>Growth of dcp's costs with the size of its task.</summary>
+/// <summary>Shows how dcp's costs scale with the size of the input.</summary>
 internal sealed record GrowthReport(DateTimeOffset Started, BenchMachine Machine, IReadOnlyList<GrowthRow> Rows);
 
 internal sealed record GrowthOptions
 {
-    /// <summary>Sizes of a tenth.</summary>
+    /// <summary>Divides all sizes by ten.</summary>
     public bool IsQuick { get; init; }
 }

@@ -2,7 +2,7 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>Measures each case at its size, at ten times and at a hundred times that.</summary>
+/// <summary>Measures each case at 1, 10 and 100 times its base size.</summary>
 internal sealed class GrowthRunner(GrowthOptions options, BenchRun run)
 {
     internal static readonly int[] Factors = [1, 10, 100];

@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>A report for people, at most 100 columns wide.</summary>
+/// <summary>Prints the results in at most 100 columns.</summary>
 internal static class GrowthTable
 {
     private const int Width = 100;
@@ -29,6 +29,6 @@ internal static class GrowthTable
         }
 
         console.Write(table);
-        console.WriteLine("exponent: of the step from 10x to 100x; 1 grows with the size, 2 with its square");
+        console.WriteLine("exponent: growth from 10x to 100x; 1 is linear, 2 is quadratic");
     }
 }

@@ -1,15 +1,15 @@
 namespace Dcp.Bench.Growth;
 
-/// <summary>Something that dcp is given more and more of.</summary>
+/// <summary>A benchmark case whose input can be scaled up.</summary>
 internal interface IGrowthCase
 {
-    /// <summary>Names of the figures, all in milliseconds.</summary>
+    /// <summary>Names of the metrics, which are all in milliseconds.</summary>
     IReadOnlyList<string> Figures { get; }
 
     /// <summary>The smallest size.</summary>
     int Size { get; }
 
-    /// <summary>The figures at a size.</summary>
+    /// <summary>Returns one value for each of <see cref="Figures"/>.</summary>
     /// <exception cref="BenchException">The measurement failed.</exception>
     Task<double[]> MeasureAsync(int size, CancellationToken cancellation);
 }

@@ -3,9 +3,9 @@ using System.Text;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary><c>dcp import</c> of an haproxy.cfg.</summary>
-/// <param name="what">Of which it has many.</param>
-/// <param name="make">The file with so many.</param>
+/// <summary>Times <c>dcp import</c> of an haproxy.cfg.</summary>
+/// <param name="what">Names the items that the file has many of.</param>
+/// <param name="make">Generates a file with the given number of items.</param>
 internal sealed class ImportCase(string what, int size, Func<int, string> make) : IGrowthCase
 {
     public IReadOnlyList<string> Figures { get; } = [$"import: {what}"];

@@ -10,11 +10,11 @@ internal enum Pipeline
     /// <summary>Simple queries.</summary>
     Queries,
 
-    /// <summary>One statement under many names, in one batch.</summary>
+    /// <summary>One statement prepared under many names, in one batch.</summary>
     Parses,
 }
 
-/// <summary>One client that sends a long pipeline, and a second one that sends one query after the other.</summary>
+/// <summary>One client sends a long pipeline while another sends queries one at a time.</summary>
 internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int size) : IGrowthCase
 {
     private int _pipelines;
@@ -26,8 +26,8 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
     public int Size => size;
 
     /// <summary>
-    /// The shorter the pipeline, the more often it is sent: the sums are alike, and large enough for the kernel's
-    /// clock.
+    /// Shorter pipelines are sent more often, so that the totals are similar and large enough for the kernel's CPU
+    /// accounting.
     /// </summary>
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
@@ -54,7 +54,7 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
 
     private async Task SendAsync(GrowthPooler pooler, int size, CancellationToken cancellation)
     {
-        // One that no server has yet: the answers to all others have to wait for the first.
+        // Use a statement that no server connection has prepared, so that all responses wait for the first.
         var sql = $"select {++_pipelines}";
         ArrayBufferWriter<byte> output = new();
         for (var i = 0; i < size; i++)
@@ -73,7 +73,7 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
         await reading;
     }
 
-    /// <summary>Reads until ReadyForQuery has come so often.</summary>
+    /// <summary>Reads until the given number of ReadyForQuery messages has arrived.</summary>
     private static async Task ReadAsync(Stream stream, int ends, CancellationToken cancellation)
     {
         var buffer = new byte[64 * 1024];
@@ -83,13 +83,13 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
         {
             var read = await stream.ReadAsync(buffer.AsMemory(kept), cancellation);
             if (read == 0)
-                throw new BenchException("dcp has closed the connection of a pipeline");
+                throw new BenchException("dcp closed the connection during a pipeline");
             kept += read;
             var at = 0;
             while (scanner.TryWhole(buffer.AsSpan(at, kept - at), out var length))
             {
                 if (scanner.Type == (byte)BackendCode.ErrorResponse)
-                    throw new BenchException("a pipeline has failed");
+                    throw new BenchException("a pipeline failed");
                 if (scanner.Type == (byte)BackendCode.ReadyForQuery)
                     ends--;
                 at += length;

@@ -1,16 +1,16 @@
 namespace Dcp.Bench.Idle;
 
-/// <summary>One start of a pooler.</summary>
-/// <param name="StartMs">From the start of its process until it accepted a connection.</param>
+/// <summary>Measurements from one start of a pooler.</summary>
+/// <param name="StartMs">Time from process start to the first accepted connection.</param>
 /// <param name="EmptyBytes">Memory (PSS) without clients.</param>
-/// <param name="ClientBytes">Memory for each idle client.</param>
+/// <param name="ClientBytes">Memory per idle client.</param>
 internal sealed record IdleSample(string Version, double StartMs, double EmptyBytes, double ClientBytes)
 {
     public override string ToString() =>
-        $"started in {StartMs:0} ms, {EmptyBytes / 1e6:0.0} MB empty, {ClientBytes:0} bytes an idle client";
+        $"started in {StartMs:0} ms, {EmptyBytes / 1e6:0.0} MB empty, {ClientBytes:0} bytes per idle client";
 }
 
-/// <summary>Start time and memory of a pooler without load, one value per round.</summary>
+/// <summary>Startup time and memory usage of an idle pooler, one value per round.</summary>
 internal sealed record IdleSeries(
     string Target,
     string Version,
@@ -29,7 +29,7 @@ internal sealed record IdleSeries(
         );
 }
 
-/// <summary>Start and idle clients, side by side.</summary>
+/// <summary>Results of the benchmark of startup time and idle clients.</summary>
 internal sealed record IdleReport(
     DateTimeOffset Started,
     BenchMachine Machine,

@@ -2,10 +2,10 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Bench.Idle;
 
-/// <summary>Starts each pooler again in each round, measures the start, and connects idle clients.</summary>
+/// <summary>Restarts each pooler in every round, times its startup, and connects idle clients.</summary>
 internal sealed class IdleRunner(BenchOptions options, BenchRun run)
 {
-    /// <summary>Pause after the logins: the pooler frees their memory in this time, or never.</summary>
+    /// <summary>Gives the pooler time to free the memory used by the logins, if it ever does.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(3);
 
     private readonly ProcFiles _proc = new();
@@ -35,7 +35,7 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
         await using var peers = await BenchPeers.StartAsync(options with { Targets = [name] }, run.Cancellation);
         var target = peers.Targets[0];
 
-        // The first client has the pool made, and what else is made once.
+        // The first client triggers the creation of the pool and other one-time allocations.
         await using var first = await OpenAsync(1);
         await Task.Delay(Rest, run.Cancellation);
         var empty = Memory(target);
@@ -49,5 +49,5 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
 
     private double Memory(BenchTarget target) =>
         _proc.ProportionalMemory(target.Pid!.Value)
-        ?? throw new BenchException($"{target.Name}'s memory cannot be read");
+        ?? throw new BenchException($"could not read the memory usage of {target.Name}");
 }

@@ -1,14 +1,14 @@
 namespace Dcp.Bench.Overload;
 
-/// <summary>A kind of clients. Each of their jobs keeps a server for <see cref="Work"/>.</summary>
+/// <summary>A type of client behavior. Each job occupies a server connection for <see cref="Work"/>.</summary>
 internal sealed record OverloadCase(string Name)
 {
     internal const int Pool = 8;
 
-    /// <summary>Seconds. The statements sleep, so that the capacity does not depend on the machine.</summary>
+    /// <summary>In seconds. The statements sleep, so that capacity does not depend on the machine.</summary>
     internal const double Work = 0.05;
 
-    /// <summary>Jobs a second that the pool can answer.</summary>
+    /// <summary>Jobs per second that the pool can complete.</summary>
     internal const double Capacity = Pool / Work;
 
     internal static IReadOnlyList<OverloadCase> All { get; } =
@@ -23,12 +23,12 @@ internal sealed record OverloadCase(string Name)
 
     internal string[] Statements { get; private init; } = ["select pg_sleep(0.05)"];
 
-    /// <summary>Seconds after which an attempt is given up. Each job has one of these.</summary>
+    /// <summary>Client timeouts per attempt, in seconds. Each job uses one of them.</summary>
     internal double[] Patience { get; private init; } = [1];
 
-    /// <summary>The share of jobs that give up by a cancel request. The others close their connection.</summary>
+    /// <summary>Fraction of jobs that send a cancel request on timeout. The others disconnect.</summary>
     internal double Cancelling { get; private init; } = 0.5;
 
-    /// <summary>The event loops of dcp. PgBouncer has one, and is left out of a case with more.</summary>
+    /// <summary>dcp's number of event loops. PgBouncer has only one, so it skips cases with more.</summary>
     internal int Reactors { get; private init; } = 1;
 }

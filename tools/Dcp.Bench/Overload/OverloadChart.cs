@@ -4,9 +4,7 @@ using System.Text;
 
 namespace Dcp.Bench.Overload;
 
-/// <summary>
-/// Draws the useful answers of each second as SVG: a panel for each case and load, a line for each pooler.
-/// </summary>
+/// <summary>Draws goodput over time as SVG, with a panel for each case and load and a line for each pooler.</summary>
 internal static class OverloadChart
 {
     private const int Width = 640;
@@ -33,14 +31,14 @@ internal static class OverloadChart
         var height = Height * panels.Count;
         StringBuilder svg = new();
         Add(svg, $"<svg xmlns='http://www.w3.org/2000/svg' width='{Width}' viewBox='0 0 {Width} {height}' role='img'>");
-        Add(svg, $"<title>Useful answers a second under overload</title>{Style}");
+        Add(svg, $"<title>Goodput under overload, in responses per second</title>{Style}");
         Add(svg, $"<rect width='{Width}' height='{height}' fill='#fff'/>");
         foreach (var (number, panel) in panels.Index())
         {
             Add(svg, $"<g transform='translate(0 {number * Height})'>");
             Add(
                 svg,
-                $"<text class='title' x='{Left}' y='22'>Useful answers a second at {panel.Key.Load} times the capacity ({panel.Key.Case})</text>"
+                $"<text class='title' x='{Left}' y='22'>Goodput/s at {panel.Key.Load}x load ({panel.Key.Case})</text>"
             );
             DrawPanel(svg, report, [.. panel]);
             Add(svg, $"</g>");
@@ -59,7 +57,7 @@ internal static class OverloadChart
             svg,
             $"<text x='{(from + to) / 2:0.#}' y='{Bottom + 22}' text-anchor='middle'>overload for {options.Seconds} s</text>"
         );
-        Add(svg, $"<text x='{Right}' y='{Bottom + 22}' text-anchor='end'>then half the capacity</text>");
+        Add(svg, $"<text x='{Right}' y='{Bottom + 22}' text-anchor='end'>then half capacity</text>");
         foreach (var value in (double[])[0, capacity / 2, capacity])
         {
             Add(svg, $"<line x1='{Left}' x2='{Right}' y1='{Y(value):0.#}' y2='{Y(value):0.#}'/>");

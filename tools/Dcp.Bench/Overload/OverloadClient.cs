@@ -6,8 +6,9 @@ using Dcp.Wire;
 namespace Dcp.Bench.Overload;
 
 /// <summary>
-/// A connection to a pooler that trusts its clients. Thousands of these give up each second, so nothing here throws or
-/// changes threads: a usual driver would need more CPU than the pooler. Times are timestamps. On its reactor.
+/// A connection to a pooler with trust authentication. Thousands of these time out per second, so nothing here throws
+/// or switches threads; a regular driver would use more CPU than the pooler. Deadlines are timestamps. Use it only on
+/// its reactor.
 /// </summary>
 internal sealed class OverloadClient
 {
@@ -24,10 +25,10 @@ internal sealed class OverloadClient
 
     internal bool IsAlive => _connection.IsAlive;
 
-    /// <summary>The last answer has left a transaction open.</summary>
+    /// <summary>The last response left a transaction open.</summary>
     internal bool IsInTransaction { get; private set; }
 
-    /// <summary>Connects and logs in; null if that has failed or the time is over.</summary>
+    /// <summary>Connects and logs in. Returns null on failure or timeout.</summary>
     internal static async Task<OverloadClient?> LogInAsync(
         Reactor reactor,
         EndPoint pooler,
@@ -44,7 +45,7 @@ internal sealed class OverloadClient
         return null;
     }
 
-    /// <summary>True after a success, false after an error or the connection's end, null if the time is over.</summary>
+    /// <summary>Returns true on success, false on an error or disconnect, and null on timeout.</summary>
     internal Task<bool?> QueryAsync(string sql, long until)
     {
         _hasFailed = false;
@@ -53,8 +54,8 @@ internal sealed class OverloadClient
     }
 
     /// <summary>
-    /// Cancels as drivers do: waits for the end of the cancel connection, then for the statement's answer. False if
-    /// that does not come.
+    /// Cancels the way drivers do: waits for the cancel connection to close, then for the statement's response. Returns
+    /// false if none arrives.
     /// </summary>
     internal async Task<bool> CancelAsync(EndPoint pooler, long until)
     {
@@ -92,7 +93,7 @@ internal sealed class OverloadClient
         return !_hasFailed;
     }
 
-    /// <summary>Reads the whole messages that have arrived. True at ReadyForQuery.</summary>
+    /// <summary>Consumes the complete messages received so far. Returns true at ReadyForQuery.</summary>
     private bool ReadsReady()
     {
         while (_connection.Input is { Length: >= MessageScanner.HeaderSize } input)

@@ -4,8 +4,8 @@ using Dcp.Net;
 namespace Dcp.Bench.Overload;
 
 /// <summary>
-/// The jobs of an application. They arrive at random, whether earlier ones have ended or not. A job gives up an attempt
-/// when its patience ends, and tries again. It uses an idle connection, or opens one. On one reactor.
+/// Simulates an application with random, open-loop job arrivals. A job retries when an attempt times out. It reuses an
+/// idle connection or opens a new one. Runs on one reactor.
 /// </summary>
 /// <param name="login">The startup parameters.</param>
 internal sealed class OverloadJobs(
@@ -16,13 +16,13 @@ internal sealed class OverloadJobs(
     OverloadOptions options
 )
 {
-    /// <summary>The load before and after the overload, in multiples of the capacity.</summary>
+    /// <summary>The load before and after the overload, as a multiple of capacity.</summary>
     private const double Normal = 0.5;
 
-    /// <summary>Seconds between two attempts.</summary>
+    /// <summary>Seconds between attempts.</summary>
     private const double Pause = 0.05;
 
-    /// <summary>Seconds for a cancel request and the answer after it. Then the client closes its connection.</summary>
+    /// <summary>Seconds allowed for a cancel request and the response, before the client disconnects.</summary>
     private const double CancelLimit = 2;
 
     private readonly Stack<OverloadClient> _idle = new();
@@ -30,7 +30,7 @@ internal sealed class OverloadJobs(
     private readonly List<double> _lateness = [];
     private long _start;
 
-    /// <summary>The useful answers in each second.</summary>
+    /// <summary>Goodput for each second: responses that arrived before the client timed out.</summary>
     internal IReadOnlyList<int> Useful => _useful;
 
     /// <summary>The time of the last failed attempt, in seconds from the start.</summary>
@@ -40,15 +40,15 @@ internal sealed class OverloadJobs(
 
     private double Now => reactor.Clock.GetElapsedTime(_start).TotalSeconds;
 
-    /// <summary>Runs normal load, overload and normal load again. Jobs that are left at the end are dropped.</summary>
-    /// <param name="load">The overload, in multiples of the capacity.</param>
+    /// <summary>Runs normal load, overload, then normal load again. Unfinished jobs are dropped.</summary>
+    /// <param name="load">The overload, as a multiple of capacity.</param>
     internal async Task RunAsync(int load, CancellationToken cancellation)
     {
-        // The first login waits for the pooler's first server, which is not part of the measurement.
+        // The first login waits for the pooler's first server connection, which is not measured.
         var patience = reactor.ToTicks(TimeSpan.FromMinutes(1));
         _idle.Push(
             await OverloadClient.LogInAsync(reactor, pooler, login, reactor.Now + patience)
-                ?? throw new BenchException("the pooler refuses the first client")
+                ?? throw new BenchException("the first client could not log in to the pooler")
         );
         List<Task> jobs = [];
         Random random = new(1);
@@ -110,7 +110,7 @@ internal sealed class OverloadJobs(
             client.Close();
     }
 
-    /// <summary>The timestamp after so many seconds, or that of the measurement's end if it is earlier.</summary>
+    /// <summary>The timestamp the given number of seconds from now, capped at the end of the run.</summary>
     private long After(double seconds) =>
         _start + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(Now + seconds, options.Length + Pause)));
 

@@ -6,22 +6,20 @@ internal sealed record OverloadOptions
     /// <summary>Seconds of normal load before the overload.</summary>
     internal const int Before = 1;
 
-    /// <summary>
-    /// Seconds at the beginning of the overload that do not count, because the queue is still filling.
-    /// </summary>
+    /// <summary>Initial seconds of the overload that are excluded, because the queue is still filling.</summary>
     internal const int Filling = 2;
 
     public IReadOnlyList<string> Targets { get; init; } = [];
 
     public IReadOnlyList<string> Cases { get; init; } = [];
 
-    /// <summary>The overloads, in multiples of the capacity.</summary>
+    /// <summary>Overload levels, as multiples of capacity.</summary>
     public IReadOnlyList<int> Loads { get; init; } = [];
 
-    /// <summary>Length of the overload.</summary>
+    /// <summary>Duration of the overload.</summary>
     public int Seconds { get; init; }
 
-    /// <summary>Seconds of normal load after it.</summary>
+    /// <summary>Seconds of normal load after the overload.</summary>
     public int After { get; init; }
 
     public int Attempts { get; init; }
@@ -31,7 +29,7 @@ internal sealed record OverloadOptions
 
     public string? PgBouncerPath { get; init; }
 
-    /// <summary>The file for the chart; null for none.</summary>
+    /// <summary>Output file for the chart; null for none.</summary>
     internal string? Chart { get; init; }
 
     internal int End => Before + Seconds;
@@ -39,15 +37,18 @@ internal sealed record OverloadOptions
     internal int Length => End + After;
 }
 
-/// <summary>One overload of one pooler.</summary>
-/// <param name="Useful">The answers in each second that arrived before their client gave up.</param>
-/// <param name="UsefulRate">Their number a second during the overload.</param>
-/// <param name="Recovery">Seconds from the end of the overload to the last failed attempt; null if attempts still
-/// failed at the end.</param>
-/// <param name="Opened">The connections that the pooler opened to the database.</param>
-/// <param name="Busiest">The most statements that were seen running at once.</param>
-/// <param name="LatenessMs">The delay with which 99 % of the jobs began. A high one means an overloaded
-/// machine.</param>
+/// <summary>The result of one overload run against one pooler.</summary>
+/// <param name="Useful">Goodput for each second: responses that arrived before the client timed out.</param>
+/// <param name="UsefulRate">Average goodput per second during the overload.</param>
+/// <param name="Recovery">
+/// Seconds from the end of the overload to the last failed attempt; null if attempts were still failing when the run
+/// ended.
+/// </param>
+/// <param name="Opened">Number of server connections that the pooler opened.</param>
+/// <param name="Busiest">Peak number of concurrent statements observed.</param>
+/// <param name="LatenessMs">
+/// The 99th percentile of schedule lag. A high value means that the machine was overloaded.
+/// </param>
 internal sealed record OverloadResult(
     string Case,
     int Load,
@@ -61,7 +62,7 @@ internal sealed record OverloadResult(
     double LatenessMs
 );
 
-/// <summary>All overloads, with the conditions under which they were measured.</summary>
+/// <summary>Results and test conditions of all overload runs.</summary>
 internal sealed record OverloadReport(
     DateTimeOffset Started,
     BenchMachine Machine,

@@ -6,13 +6,13 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Bench.Overload;
 
-/// <summary>Overloads a newly started pooler for each case and load, and watches the database meanwhile.</summary>
+/// <summary>Overloads a freshly started pooler for each case and load, while monitoring the database.</summary>
 internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
 {
-    /// <summary>A pooler that collapses opens connections faster than the old ones end.</summary>
+    /// <summary>A collapsing pooler opens connections faster than the old ones close.</summary>
     private const int MaxConnections = 200;
 
-    /// <summary>With the spare ones of every benchmark, max_client_conn is 5000.</summary>
+    /// <summary>With the headroom that every benchmark adds, this makes max_client_conn 5000.</summary>
     private const int Clients = 4000;
 
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
@@ -23,7 +23,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
     {
         if (options.Seconds <= OverloadOptions.Filling)
             throw new BenchException(
-                $"--seconds must be more than {OverloadOptions.Filling}, in which the queue fills"
+                $"--seconds must be more than {OverloadOptions.Filling}, the time allowed for the queue to fill"
             );
         BenchOptions common = new()
         {
@@ -101,7 +101,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             await running;
         }
 
-        // Without a quiet moment at the end, the last failure may be yet to come.
+        // Recovery is only certain if the run ends with a period without failures.
         OverloadResult result = new(
             kind.Name,
             load,
@@ -114,10 +114,10 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             (int)busiest,
             jobs.LatenessMs
         );
-        run.Report($"{kind.Name}, {load} times the capacity: {program.Name} {result.UsefulRate:0} useful answers/s");
+        run.Report($"{kind.Name}, {load}x capacity: {program.Name}, goodput {result.UsefulRate:0}/s");
         return result;
 
-        // The database counts a session for certain only when it has ended.
+        // A session is only guaranteed to appear in the statistics after it has ended.
         async Task<long> SessionsAsync()
         {
             while (await NumberAsync(activity) > 0)

@@ -3,12 +3,12 @@ using Spectre.Console;
 
 namespace Dcp.Bench.Overload;
 
-/// <summary>Prints the overloads as a table, each with a small chart of its useful answers.</summary>
+/// <summary>Prints the overload runs as a table, each with a sparkline of its goodput.</summary>
 internal static class OverloadTable
 {
     private const string Bars = "▁▂▃▄▅▆▇█";
 
-    /// <summary>Lateness of the jobs from which the machine, not the pooler, may have caused a result.</summary>
+    /// <summary>Schedule lag above which a result may reflect the machine rather than the pooler.</summary>
     private const double MostLateMs = 100;
 
     internal static void Write(IAnsiConsole console, OverloadReport report)
@@ -17,8 +17,8 @@ internal static class OverloadTable
         console.WriteLine(report.Machine.ToString());
         console.WriteLine(string.Join(", ", report.Results.Select(result => result.Version).Distinct()));
         console.WriteLine(
-            $"Capacity {report.Capacity:0} a second. Half of it for {OverloadOptions.Before} s, the overload for "
-                + $"{options.Seconds} s, half for {options.After} s. Attempts of a job: {options.Attempts}."
+            $"Capacity: {report.Capacity:0}/s. Half capacity for {OverloadOptions.Before} s, overload for "
+                + $"{options.Seconds} s, half capacity for {options.After} s. Attempts per job: {options.Attempts}."
         );
         Table table = new() { Border = TableBorder.Simple };
         table.AddColumns(
@@ -51,11 +51,11 @@ internal static class OverloadTable
                 )
             );
         console.Write(table);
-        console.WriteLine("recovery: from the end of the overload to the last failed attempt");
-        console.WriteLine("opened: connections to the database. at once: most statements seen running");
+        console.WriteLine("recovery: time from the end of the overload to the last failed attempt");
+        console.WriteLine("opened: server connections opened. at once: peak concurrent statements");
         if (report.Results.Any(result => result.LatenessMs > MostLateMs))
             console.WriteLine(
-                $"* The machine was too busy: more than 1 % of the jobs began over {MostLateMs:0} ms late."
+                $"* The machine was too busy: more than 1 % of the jobs started over {MostLateMs:0} ms late."
             );
     }
 }

@@ -4,13 +4,13 @@ using System.Net.Sockets;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// Addresses of the nodes of a scratch cluster, and the arguments for <c>cockroach</c> (docs: <c>cockroach start</c>,
-/// <c>cockroach init</c>, <c>cockroach cert</c>, version 25.2). As on separate hosts, each node has its own address,
-/// here of the loopback network, and all use the same two ports.
+/// Node addresses and <c>cockroach</c> arguments for a scratch cluster (see the version 25.2 documentation of
+/// <c>cockroach start</c>, <c>cockroach init</c> and <c>cockroach cert</c>). As on separate hosts, each node has its
+/// own (loopback) address, and all use the same two ports.
 /// </summary>
 public sealed record CockroachPlan(int SqlPort, int HttpPort)
 {
-    /// <summary>Written by a node into its directory when it takes SQL.</summary>
+    /// <summary>A node writes this file to its directory once it accepts SQL connections.</summary>
     public const string UrlFile = "listening-url";
 
     /// <summary>In the first node's directory.</summary>
@@ -20,7 +20,7 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
 
     public static IReadOnlyList<string> Addresses { get; } = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 
-    /// <summary>Commands that create the certificates, in order; <c>$1</c> is the program.</summary>
+    /// <summary>Shell commands that create the certificates; <c>$1</c> is the executable.</summary>
     public static string Certify =>
         $"""
             mkdir {Certificates} safe
@@ -34,7 +34,7 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
 
     private string Join => string.Join(',', Addresses.Select(address => $"{address}:{SqlPort}"));
 
-    /// <summary>Takes two ports that are free on all addresses at this moment.</summary>
+    /// <summary>Picks two ports that are currently free on all addresses.</summary>
     /// <exception cref="DatabaseUnavailableException">None were found.</exception>
     public static CockroachPlan Make()
     {
@@ -46,12 +46,12 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
         }
 
         throw new DatabaseUnavailableException(
-            $"No port was found that is free on each of {string.Join(", ", Addresses)}."
+            $"Could not find a port that is free on all of {string.Join(", ", Addresses)}."
         );
     }
 
-    /// <summary><c>cockroach start</c>, in a node's own directory.</summary>
-    /// <param name="certificates">Directory of the certificates.</param>
+    /// <summary>Arguments for <c>cockroach start</c>, to be run in the node's directory.</summary>
+    /// <param name="certificates">The certificate directory.</param>
     public IReadOnlyList<string> Start(int node, string certificates) =>
         [
             "start",
@@ -63,10 +63,10 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
             $"--listening-url-file={UrlFile}",
         ];
 
-    /// <summary><c>cockroach init</c>, in the first node's directory.</summary>
+    /// <summary>Arguments for <c>cockroach init</c>, to be run in the first node's directory.</summary>
     public IReadOnlyList<string> Init() => ["init", $"--certs-dir={Certificates}", $"--host={Addresses[0]}:{SqlPort}"];
 
-    /// <summary><c>cockroach sql</c> as root, in the first node's directory.</summary>
+    /// <summary>Arguments for <c>cockroach sql</c> as root, to be run in the first node's directory.</summary>
     public IReadOnlyList<string> Sql(string file) =>
         ["sql", $"--certs-dir={Certificates}", $"--host={Addresses[0]}:{SqlPort}", $"--file={file}"];
 

@@ -2,15 +2,16 @@ using System.Diagnostics;
 
 namespace Dcp.Workload.Database;
 
-/// <summary>A <c>cockroach</c> that is run to its end, in a directory and for a limited time.</summary>
-/// <param name="Path">Of the program.</param>
+/// <summary>Runs a <c>cockroach</c> command to completion, with a timeout.</summary>
+/// <param name="Path">Path of the executable.</param>
 internal sealed record CockroachProgram(string Path)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     /// <returns>The program's standard output.</returns>
-    /// <exception cref="DatabaseUnavailableException">The program could not be started, took too long, or failed; the
-    /// message has its last output.</exception>
+    /// <exception cref="DatabaseUnavailableException">
+    /// The command could not be started, timed out, or failed. The message includes its error output.
+    /// </exception>
     public async Task<string> RunAsync(
         string directory,
         IReadOnlyList<string> arguments,
@@ -23,7 +24,7 @@ internal sealed record CockroachProgram(string Path)
             : throw new DatabaseUnavailableException($"{Path} {arguments[0]} failed: {error.Trim()}");
     }
 
-    /// <summary>As <see cref="RunAsync"/>, but that it failed is for the caller to judge.</summary>
+    /// <summary>Like <see cref="RunAsync"/>, but returns a nonzero exit code instead of throwing.</summary>
     public async Task<(int ExitCode, string Output, string Error)> TryAsync(
         string directory,
         IReadOnlyList<string> arguments,
@@ -42,7 +43,7 @@ internal sealed record CockroachProgram(string Path)
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new DatabaseUnavailableException(
-                $"{Path} {arguments[0]} did not end within {Limit.TotalSeconds:0} s."
+                $"{Path} {arguments[0]} did not finish within {Limit.TotalSeconds:0} s."
             );
         }
     }

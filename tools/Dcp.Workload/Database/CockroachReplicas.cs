@@ -4,9 +4,9 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// Waits until a new cluster has copied its ranges to all nodes; each then has the same number of replicas (metric
-/// <c>replicas</c> of <c>_status/vars</c>, updated every ten seconds). Until then the copying takes CPU time, and would
-/// make the first measurements too slow.
+/// Waits until a new cluster has replicated its ranges to all nodes, so that each reports the same number of replicas
+/// (the <c>replicas</c> metric of <c>_status/vars</c>, updated every ten seconds). Until then, replication uses CPU
+/// time and would slow down the first measurements.
 /// </summary>
 internal static class CockroachReplicas
 {
@@ -15,10 +15,10 @@ internal static class CockroachReplicas
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns at the latest after two minutes, and at once when the nodes do not tell.</summary>
+    /// <summary>Gives up after two minutes, or immediately if the nodes do not report the metric.</summary>
     public static async Task WaitAsync(IReadOnlyList<Uri> nodes, CancellationToken cancellation)
     {
-        // Certificates of an authority that was made a moment ago, for the right names.
+        // The CA was just generated and is not trusted, but the host names must match.
         using SocketsHttpHandler handler = new();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
@@ -40,11 +40,11 @@ internal static class CockroachReplicas
         catch (Exception e)
             when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            // Not to be known, or not in time: the demo does not fail by that.
+            // The metric is unavailable or the wait timed out. Neither should fail the demo.
         }
     }
 
-    /// <summary>Null when a node does not say.</summary>
+    /// <summary>Returns null if a node does not report the metric.</summary>
     internal static bool? AreSpread(IReadOnlyList<string> pages)
     {
         double?[] counts =

@@ -2,15 +2,16 @@ using Npgsql;
 
 namespace Dcp.Workload.Database;
 
-/// <summary>Waits until a server that was just started takes connections.</summary>
+/// <summary>Waits until a newly started server accepts connections.</summary>
 internal static class DatabaseReadiness
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     /// <param name="name">Name of the process for error messages.</param>
-    /// <exception cref="DatabaseUnavailableException">The process ended, refused the login, or was not ready within a
-    /// minute.</exception>
+    /// <exception cref="DatabaseUnavailableException">
+    /// The process exited, rejected the login, or was not ready within a minute.
+    /// </exception>
     public static async Task<NpgsqlConnection> WaitAsync(
         NpgsqlDataSource source,
         GuardedProcess process,
@@ -42,7 +43,7 @@ internal static class DatabaseReadiness
         catch (PostgresException e)
         {
             throw new DatabaseUnavailableException(
-                $"{name} is up but refuses the login: {e.MessageText} (SQLSTATE {e.SqlState})",
+                $"{name} is up but rejected the login: {e.MessageText} (SQLSTATE {e.SqlState})",
                 e
             );
         }
@@ -55,6 +56,6 @@ internal static class DatabaseReadiness
         }
 
         var log = await process.WaitForExitAsync(cancellation);
-        throw new DatabaseUnavailableException($"{name} ended while starting:\n{log}");
+        throw new DatabaseUnavailableException($"{name} exited during startup:\n{log}");
     }
 }

@@ -3,7 +3,7 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// A database could not be found, started or reached. The message tells the user the reason and the remedy, and
-/// commands end with exit code 3 (a failure outside of this program).
+/// A database could not be found, started or reached. The message gives the cause and the fix, and the command exits
+/// with code 3 (external failure).
 /// </summary>
 internal sealed class DatabaseUnavailableException(string message, Exception? inner = null) : WorkloadFailedException(message, inner);

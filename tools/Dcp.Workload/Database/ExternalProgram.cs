@@ -3,10 +3,9 @@ using System.Diagnostics;
 
 namespace Dcp.Workload.Database;
 
-/// <summary>Starts programs of the machine.</summary>
 internal static class ExternalProgram
 {
-    /// <summary>Runs a program to its end, and captures its output. A cancellation kills it.</summary>
+    /// <summary>Runs a program to completion and captures its output. Cancellation kills it.</summary>
     /// <exception cref="DatabaseUnavailableException">The program cannot be started.</exception>
     internal static async Task<(int ExitCode, string Output, string Error)> RunAsync(
         ProcessStartInfo info,
@@ -30,7 +29,7 @@ internal static class ExternalProgram
         return (process.ExitCode, await output, await error);
     }
 
-    /// <param name="package">The package that has the program, if that is not obvious.</param>
+    /// <param name="package">The package that provides the program, if that is not obvious.</param>
     /// <exception cref="DatabaseUnavailableException">The program cannot be started.</exception>
     internal static Process Start(ProcessStartInfo info, string? package = null)
     {

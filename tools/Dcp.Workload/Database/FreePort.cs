@@ -4,8 +4,7 @@ using System.Net.Sockets;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// Finds a TCP port of 127.0.0.1 that is free now. Another process may take it before it is used, so callers must be
-/// able to try another one.
+/// Finds a free TCP port on 127.0.0.1. Another process may take it first, so callers must be prepared to retry.
 /// </summary>
 public static class FreePort
 {

@@ -4,16 +4,16 @@ using System.Globalization;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// A child process with a scratch directory, both of which are sure to go away: a small shell (the guard) starts the
-/// command, waits for the end of its own standard input, stops the command and removes the directory. The kernel closes
-/// that pipe however this process ends, so a Ctrl-C, a crash and a SIGKILL all lead to the same clean-up. (A
-/// parent-death signal would not do: it is bound to the thread that forked, and pool threads come and go.) The guard
-/// runs in a session of its own, out of reach of a terminal's Ctrl-C.
+/// A child process with a scratch directory, both of which are always cleaned up. A small shell script (the guard)
+/// starts the command, waits for EOF on its own standard input, then stops the command and removes the directory. The
+/// kernel closes that pipe however this process exits, so Ctrl-C, a crash and SIGKILL all trigger the cleanup. A
+/// parent-death signal would not work, because it is tied to the thread that forked, and thread pool threads can exit.
+/// The guard runs in its own session, so a terminal's Ctrl-C does not reach it.
 /// </summary>
 /// <remarks>Thread-safe. The command's output goes to the file <c>log</c> in the directory.</remarks>
 public sealed class GuardedProcess : IAsyncDisposable
 {
-    // $1 directory, $2 owner ("uid:gid" or empty), $3 signal to stop with, $4 tenths of a second until SIGKILL, then
+    // Arguments: $1 directory, $2 owner ("uid:gid" or empty), $3 stop signal, $4 tenths of a second until SIGKILL, then
     // the command.
     private const string Script = """
         trap '' INT TERM HUP
@@ -46,8 +46,8 @@ public sealed class GuardedProcess : IAsyncDisposable
         """;
 
     /// <summary>
-    /// Time limit for the cleanup after the command's end: a directory with hundreds of databases has a hundred
-    /// thousand files to delete.
+    /// Timeout for the cleanup after the command exits. A directory with hundreds of databases has a hundred thousand
+    /// files to delete.
     /// </summary>
     private static readonly TimeSpan s_removal = TimeSpan.FromMinutes(3);
 
@@ -64,29 +64,29 @@ public sealed class GuardedProcess : IAsyncDisposable
         Pid = pid;
     }
 
-    /// <summary>The scratch directory; gone after the process.</summary>
+    /// <summary>The scratch directory, which is removed when the process exits.</summary>
     public string Directory { get; }
 
-    /// <summary>The command's process (not the guard's).</summary>
+    /// <summary>The process ID of the command, not of the guard.</summary>
     public int Pid { get; }
 
     public bool HasExited => _guard.HasExited;
 
     /// <summary>
-    /// The command's exit code, 128 + N for a death by signal N. Only after its end and before the disposal.
+    /// The command's exit code, or 128 + N if signal N killed it. Valid only between exit and disposal.
     /// </summary>
     public int ExitCode => _guard.ExitCode;
 
-    /// <summary>Makes an empty scratch directory, readable by its owner alone, for <see cref="StartAsync"/>.</summary>
+    /// <summary>Creates an empty scratch directory for <see cref="StartAsync"/>, readable only by its owner.</summary>
     public static string CreateDirectory(string prefix) => System.IO.Directory.CreateTempSubdirectory(prefix).FullName;
 
     /// <summary>
-    /// Starts <paramref name="command"/> under a guard that removes <paramref name="directory"/> when it ends.
+    /// Starts <paramref name="command"/> under a guard that removes <paramref name="directory"/> when it exits.
     /// </summary>
-    /// <param name="directory">From <see cref="CreateDirectory"/>; becomes the owner's.</param>
-    /// <param name="owner">User to run as; null for the present one.</param>
-    /// <param name="stopSignal">Signal that ends the command: <c>TERM</c>, <c>INT</c>, <c>QUIT</c>.</param>
-    /// <param name="stopLimit">After this long a SIGKILL follows.</param>
+    /// <param name="directory">From <see cref="CreateDirectory"/>. Its ownership passes to the owner.</param>
+    /// <param name="owner">The user to run as; null for the current user.</param>
+    /// <param name="stopSignal">The signal that stops the command: <c>TERM</c>, <c>INT</c> or <c>QUIT</c>.</param>
+    /// <param name="stopLimit">Grace period before SIGKILL.</param>
     /// <exception cref="DatabaseUnavailableException">The command could not be started.</exception>
     public static async Task<GuardedProcess> StartAsync(
         string directory,
@@ -124,7 +124,7 @@ public sealed class GuardedProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits for the command's own end and gives the last lines of its log, or nothing when it ended well.
+    /// Waits for the command to exit. Returns the last lines of its log, or an empty string if it succeeded.
     /// </summary>
     public async Task<string> WaitForExitAsync(CancellationToken cancellation)
     {
@@ -132,7 +132,7 @@ public sealed class GuardedProcess : IAsyncDisposable
         return (await _complaint).Trim();
     }
 
-    /// <summary>Stops the command and waits until it and its directory are gone. Harmless when called again.</summary>
+    /// <summary>Stops the command and waits until its directory is removed. Safe to call twice.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -143,7 +143,7 @@ public sealed class GuardedProcess : IAsyncDisposable
         }
         catch (InvalidOperationException)
         {
-            // Disposed already.
+            // Already disposed.
         }
 
         _guard.Dispose();

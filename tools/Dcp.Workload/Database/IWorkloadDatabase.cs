@@ -1,23 +1,21 @@
 namespace Dcp.Workload.Database;
 
-/// <summary>A database to run a workload on. One that was made for the purpose is gone when disposed.</summary>
+/// <summary>A database to run a workload against. Disposing a scratch database deletes it.</summary>
 public interface IWorkloadDatabase : IAsyncDisposable
 {
-    /// <summary>Product and version for display: <c>PostgreSQL 15.18</c>.</summary>
+    /// <summary>Product and version for display, such as <c>PostgreSQL 15.18</c>.</summary>
     string Version { get; }
 
     string Host { get; }
 
     int Port { get; }
 
-    /// <summary>URI of the unprivileged user who owns the data, password included.</summary>
+    /// <summary>URI of the unprivileged user who owns the data, including the password.</summary>
     Uri UserUri { get; }
 
-    /// <summary>URI of a user who may read the statistics of all users, including its password.</summary>
+    /// <summary>URI of a user who can read all users' statistics, including the password.</summary>
     Uri AdminUri { get; }
 
-    /// <summary>
-    /// The server's main process, all its others being this one's children; null when it is not this program's.
-    /// </summary>
+    /// <summary>The server's main process, the parent of all its other processes; null if unavailable.</summary>
     int? Pid { get; }
 }

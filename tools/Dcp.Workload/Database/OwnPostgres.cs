@@ -1,13 +1,12 @@
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// PostgreSQL for a machine that has none: the distribution's own packages, or conda-forge's, unpacked into a folder of
-/// this user. Nothing is installed, no service starts, and no rights are needed.
+/// Provides PostgreSQL on a machine that has none, by unpacking the distribution's or conda-forge's packages into a
+/// cache directory. This installs nothing, starts no service and needs no privileges.
 /// </summary>
 public static class OwnPostgres
 {
-    // $1 is the target directory. Each program gets a script that sets the path of its libraries, which are in the same
-    // directory.
+    // $1 is the target directory. Each executable gets a wrapper script that sets the path to the unpacked libraries.
     private const string FromDebian = """
         set -eu
         work=$PWD folder=$1
@@ -42,8 +41,8 @@ public static class OwnPostgres
         """;
 
     /// <summary>
-    /// Directory of the installation, whether or not it exists. For root it is a shared one, because the database then
-    /// runs as another user, who needs access.
+    /// The installation directory, which may not exist yet. Root uses a shared one, because the database then runs as
+    /// another user who needs access.
     /// </summary>
     public static string Folder { get; } =
         Environment.IsPrivilegedProcess
@@ -56,11 +55,13 @@ public static class OwnPostgres
                 "postgresql"
             );
 
-    /// <summary>Fetches it, which takes a minute; the directory of its programs.</summary>
-    /// <exception cref="DatabaseUnavailableException">There is no way to get one here, or it failed.</exception>
+    /// <summary>Downloads PostgreSQL, which takes about a minute, and returns its bin directory.</summary>
+    /// <exception cref="DatabaseUnavailableException">
+    /// No supported package manager was found, or the download failed.
+    /// </exception>
     public static Task<string> FetchAsync(CancellationToken cancellation) => FetchAsync(Folder, cancellation);
 
-    /// <summary>The same into another folder, which is replaced.</summary>
+    /// <summary>Downloads PostgreSQL into the given directory, replacing its contents.</summary>
     public static async Task<string> FetchAsync(string folder, CancellationToken cancellation)
     {
         var script =
@@ -82,7 +83,7 @@ public static class OwnPostgres
         return complaint.Length == 0 && File.Exists(Path.Combine(programs, "initdb"))
             ? programs
             : throw new DatabaseUnavailableException(
-                $"PostgreSQL could not be fetched into {folder}:\n{complaint}\n{PostgresPrograms.Missing}"
+                $"Could not download PostgreSQL to {folder}:\n{complaint}\n{PostgresPrograms.Missing}"
             );
     }
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// Finds the machine's PostgreSQL server programs. Debian does not put them on the PATH; it has one directory per
-/// version. The installation that was downloaded for this user (<see cref="OwnPostgres"/>) is the last choice.
+/// Finds the PostgreSQL server executables. Debian keeps them off the PATH, in one directory per version. A downloaded
+/// copy (<see cref="OwnPostgres"/>) is the last resort.
 /// </summary>
 public static class PostgresPrograms
 {
@@ -16,8 +16,10 @@ public static class PostgresPrograms
 
     public static bool AreThere => Find() is not null;
 
-    /// <summary>The newest directory with <c>initdb</c> and <c>postgres</c>.</summary>
-    /// <exception cref="DatabaseUnavailableException">None; the message names the package.</exception>
+    /// <summary>Returns the directory of the newest <c>initdb</c> and <c>postgres</c>.</summary>
+    /// <exception cref="DatabaseUnavailableException">
+    /// None was found. The message names the package to install.
+    /// </exception>
     public static string FindDirectory() => Find() ?? throw new DatabaseUnavailableException(Missing);
 
     private static string? Find() =>
@@ -37,7 +39,7 @@ public static class PostgresPrograms
             );
     }
 
-    /// <summary>The server's library directory has a library of this name.</summary>
+    /// <summary>Returns true if the server's library directory contains the extension.</summary>
     internal static bool HasExtension(string programs, string name)
     {
         var root = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(programs)) ?? "/";
@@ -45,9 +47,7 @@ public static class PostgresPrograms
         return places.Any(place => File.Exists(Path.Combine(root, place, name + ".so")));
     }
 
-    /// <summary>
-    /// The first directory on the PATH that holds the program, joined with its name; null when none does.
-    /// </summary>
+    /// <summary>Returns the full path of the first match on the PATH, or null.</summary>
     public static string? FindOnPath(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(':', StringSplitOptions.RemoveEmptyEntries)

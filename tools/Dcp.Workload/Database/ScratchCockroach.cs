@@ -6,19 +6,16 @@ using System.Security.Cryptography;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// A secure CockroachDB cluster of three nodes with its own certificates, created by the commands of CockroachDB's
-/// documentation for a local secure cluster, with an administrator <c>me</c> and an unprivileged user <c>pgb</c>. Each
-/// node is a guarded process with its own directory. Not yet tested with a real <c>cockroach</c>: the tests use a
-/// script in its place.
+/// A secure three-node CockroachDB cluster with its own certificates, an administrator <c>me</c> and an unprivileged
+/// user <c>pgb</c>. It follows CockroachDB's documentation for a local secure cluster. Each node is a guarded process
+/// with its own directory. This has never run against a real <c>cockroach</c>; the tests substitute a script.
 /// </summary>
 public sealed class ScratchCockroach : IWorkloadDatabase
 {
     private const string Database = "defaultdb";
     private const string CertifiedFile = "certified";
 
-    /// <summary>
-    /// Number of attempts of <c>cockroach init</c>: the node may not accept it yet although its port is open.
-    /// </summary>
+    /// <summary>A node may reject <c>cockroach init</c> for a while after its port opens.</summary>
     private const int InitAttempts = 20;
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
@@ -40,7 +37,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
 
     public int Port => _plan.SqlPort;
 
-    /// <summary>Address of each node's console, metrics and health check.</summary>
+    /// <summary>Each node's address for its web console, metrics and health check.</summary>
     public IReadOnlyList<Uri> HttpUris => [.. CockroachPlan.Addresses.Select((_, node) => _plan.Http(node))];
 
     public Uri UserUri => MakeUri("pgb", _userPassword, CockroachPlan.Addresses);
@@ -54,8 +51,9 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     private string Home => _nodes[0].Directory;
 
     /// <param name="program">Path of <c>cockroach</c>.</param>
-    /// <exception cref="DatabaseUnavailableException">The cluster did not start; the message has the last lines of its
-    /// log.</exception>
+    /// <exception cref="DatabaseUnavailableException">
+    /// The cluster did not start. The message includes the last lines of its log.
+    /// </exception>
     public static async Task<ScratchCockroach> StartAsync(string program, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -83,12 +81,12 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         }
     }
 
-    /// <summary>All at once: two of three cannot drain anyway when the third is gone.</summary>
+    /// <summary>Stops all nodes at once, because the last two could not drain anyway.</summary>
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
     private static string NewPassword() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
-    /// <summary>The first makes the certificates of all.</summary>
+    /// <summary>The first node generates the certificates for all of them.</summary>
     private async Task StartNodesAsync(CancellationToken cancellation)
     {
         const string run = "exec \"$@\"";
@@ -116,7 +114,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             .. _plan.Start(_nodes.Count, certificates),
         ];
 
-        // A scratch cluster has nothing to tell its maker.
+        // A scratch cluster should not send telemetry.
         Dictionary<string, string> environment = new() { ["COCKROACH_SKIP_ENABLING_DIAGNOSTIC_REPORTING"] = "true" };
         _nodes.Add(
             await GuardedProcess.StartAsync(
@@ -136,7 +134,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         {
             var (exitCode, _, error) = await _program.TryAsync(Home, _plan.Init(), cancellation);
 
-            // An attempt whose answer was lost may have done it.
+            // An earlier attempt may have succeeded even though its response was lost.
             if (exitCode == 0 || error.Contains("already been initialized", StringComparison.Ordinal))
                 return;
             if (attempt == InitAttempts || _nodes.Exists(node => node.HasExited))
@@ -153,7 +151,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             if (node.HasExited)
             {
                 var log = await node.WaitForExitAsync(cancellation);
-                throw new DatabaseUnavailableException($"CockroachDB ended while starting:\n{log}");
+                throw new DatabaseUnavailableException($"CockroachDB exited during startup:\n{log}");
             }
 
             if (Stopwatch.GetElapsedTime(start) > StartLimit)
@@ -180,7 +178,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
 
     private async Task CreateUsersAsync(CancellationToken cancellation)
     {
-        // By a file, as command lines are everybody's to read.
+        // Pass the passwords in a file, because any user can read a command line.
         var sql = $"""
             CREATE ROLE me WITH LOGIN PASSWORD '{_adminPassword}';
             GRANT admin TO me;

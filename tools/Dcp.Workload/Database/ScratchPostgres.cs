@@ -6,22 +6,23 @@ using Npgsql;
 namespace Dcp.Workload.Database;
 
 /// <summary>
-/// The distribution's PostgreSQL in a scratch directory, on a free port of 127.0.0.1, with SCRAM passwords made for
-/// this one time. As root it runs as an unprivileged user. It ends with <see cref="DisposeAsync"/> or with this
-/// process, whichever comes first (see <see cref="GuardedProcess"/>), and leaves nothing behind.
+/// The distribution's PostgreSQL in a scratch directory, on a free port of 127.0.0.1, with throwaway SCRAM passwords.
+/// When started by root, it runs as an unprivileged user. It is stopped and deleted by <see cref="DisposeAsync"/> or
+/// when this process exits (see <see cref="GuardedProcess"/>).
 /// </summary>
 public sealed class ScratchPostgres : IWorkloadDatabase
 {
     private const string Admin = "postgres";
 
-    // Extension that records the executed statements and their times; part of the distribution's packages.
+    // Records statement statistics, and ships with the distribution's packages.
     private const string Statements = "pg_stat_statements";
 
     // Connections for the sampler, the loader and autovacuum, in addition to the user's.
     private const int SpareConnections = 20;
     private const int PortAttempts = 3;
 
-    // $1 program directory; the rest are postgres' arguments. Reads the administrator's password from the file pw.
+    // $1 is the bin directory, and the rest are arguments for postgres. The superuser's password is read from the file
+    // pw.
     private const string InitAndRun = """
         "$1/initdb" -D data -U postgres -A scram-sha-256 --pwfile=pw -E UTF8 --no-locale --no-sync >initdb.log 2>&1 || { cat initdb.log; exit 1; }
         rm pw
@@ -53,14 +54,14 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     public string Version { get; private set; } = "";
 
-    /// <summary>Directory with <c>psql</c>, <c>pgbench</c> and the other programs of the same version.</summary>
+    /// <summary>Directory of <c>psql</c>, <c>pgbench</c> and the other executables of the same version.</summary>
     public string ProgramDirectory { get; }
 
     public string Host => "127.0.0.1";
 
     public int Port { get; }
 
-    /// <summary>Directory of the Unix socket (<c>.s.PGSQL.PORT</c>), open to this user and root.</summary>
+    /// <summary>Directory of the Unix socket (<c>.s.PGSQL.PORT</c>), accessible to its owner and root.</summary>
     public string SocketDirectory => _process.Directory;
 
     public string Database => _database;
@@ -80,8 +81,9 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     int? IWorkloadDatabase.Pid => Pid;
 
-    /// <exception cref="DatabaseUnavailableException">Not installed, or it did not start; with the last lines of its
-    /// log.</exception>
+    /// <exception cref="DatabaseUnavailableException">
+    /// PostgreSQL is not installed or did not start. The message includes the last lines of its log.
+    /// </exception>
     public static async Task<ScratchPostgres> StartAsync(ScratchPostgresOptions options, CancellationToken cancellation)
     {
         var programs = options.ProgramDirectory ?? PostgresPrograms.FindDirectory();
@@ -94,13 +96,13 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             catch (DatabaseUnavailableException e)
                 when (attempt < PortAttempts && e.Message.Contains("Address already in use", StringComparison.Ordinal))
             {
-                // Another process took the port after the check: try another one.
+                // Another process took the port after it was chosen, so try another.
             }
         }
     }
 
     /// <summary>
-    /// Gives the database the content that it had when this was called first. No client may be connected.
+    /// The first call saves the database's contents, and later calls restore them. No client may be connected.
     /// </summary>
     public async Task RestoreAsync(CancellationToken cancellation)
     {
@@ -140,7 +142,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         foreach (var (name, value) in MakeSettings(options, port, hasStatements))
             command.AddRange(["-c", $"{name}={value}"]);
 
-        // QUIT ends PostgreSQL at once, without a last checkpoint: the directory is thrown away anyhow.
+        // QUIT stops PostgreSQL without a shutdown checkpoint, which is fine for a scratch directory.
         var process = await GuardedProcess.StartAsync(directory, account, "QUIT", TimeSpan.FromSeconds(10), command);
         ScratchPostgres postgres = new(process, options, programs, port, adminPassword);
         try
@@ -169,7 +171,8 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ["listen_addresses"] = "127.0.0.1",
             ["port"] = port.ToString(CultureInfo.InvariantCulture),
 
-            // Relative to the data directory: a socket's path has 107 characters at most, and TMPDIR may be long.
+            // Relative to the data directory, because socket paths are limited to 107 characters and TMPDIR may be
+            // long.
             ["unix_socket_directories"] = "..",
             ["max_connections"] = (options.MaxConnections + SpareConnections).ToString(CultureInfo.InvariantCulture),
             ["shared_buffers"] = $"{options.SharedBuffersMb}MB",
@@ -182,10 +185,10 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ["logging_collector"] = "off",
             ["log_min_messages"] = "warning",
 
-            // An end of the clients is no news here, and each line would cost the database a write.
+            // Client disconnects are expected here, and each log line would cost the database a write.
             ["log_min_error_statement"] = "panic",
 
-            // So that a report can say how long the disk takes.
+            // Lets the report show I/O time.
             ["track_io_timing"] = "on",
             ["track_wal_io_timing"] = "on",
         };
@@ -202,7 +205,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         await using (var connection = await DatabaseReadiness.WaitAsync(source, _process, "PostgreSQL", cancellation))
             Version = $"PostgreSQL {connection.PostgreSqlVersion}";
 
-        // Passwords are hexadecimal and names are quoted, as these commands take no parameters.
+        // These commands take no parameters. The password is hexadecimal and the names are quoted.
         var user = SqlName.Quote(User);
         string[] commands =
         [

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Dcp.Workload.Database;
 
-/// <summary>A user of this machine, from <c>/etc/passwd</c>.</summary>
+/// <summary>A local user from <c>/etc/passwd</c>.</summary>
 public sealed record UnixAccount(string Name, int Uid, int Gid)
 {
     /// <summary>
-    /// The user for a database that refuses to run as root: <c>postgres</c>, else <c>nobody</c>. Null if this process
-    /// does not run as root and can start the database itself.
+    /// The user to run a database as when this process is root: <c>postgres</c>, or else <c>nobody</c>. Null if this
+    /// process is not root.
     /// </summary>
     public static UnixAccount? ForDatabase()
     {

@@ -3,7 +3,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>Makes values for a column, as text that the database reads; null is NULL.</summary>
+/// <summary>Generates values for a column in text format. A null result means NULL.</summary>
 internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool isUnique, Random random)
 {
     private const int OneInSoMany = 20;
@@ -11,8 +11,10 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
 
     private static readonly DateTime s_last = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    /// <param name="row">From 0; a column that allows a value once gets another one for each.</param>
-    /// <exception cref="WorkloadInputException">There is no value of this type, or no further one.</exception>
+    /// <param name="row">The zero-based row number. A unique column gets a different value for each.</param>
+    /// <exception cref="WorkloadInputException">
+    /// The type is not supported, or the unique values are exhausted.
+    /// </exception>
     public string? Make(long row)
     {
         if (!column.IsRequired && !isUnique && random.Next(OneInSoMany) == 0)
@@ -44,7 +46,7 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
             ['_', ..] => "{}",
             _ when !column.IsRequired => null,
             _ => throw new WorkloadInputException(
-                $"of the type {column.Type} no value can be made: give some by --set TABLE.{column.Name}=ONE|ANOTHER"
+                $"cannot generate values of type {column.Type}; supply them with --set TABLE.{column.Name}=ONE|ANOTHER"
             ),
         };
     }
@@ -59,7 +61,7 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
             return next <= to ? next.ToString(CultureInfo.InvariantCulture) : throw Full();
         }
 
-        // Small numbers are what most columns hold.
+        // Most columns hold small numbers.
         to = bounds.To is null ? Math.Min(to, from + 999) : to;
         return random
             .NextInt64(from, Math.Min(Math.Max(to, from), long.MaxValue - 1) + 1)
@@ -79,7 +81,7 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
             : decimal.Round(value, scale).ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>A number at the end tells apart what may be there once; it stays when the text is cut.</summary>
+    /// <summary>Unique columns get the row number added, which survives truncation.</summary>
     private string Text(long row)
     {
         var text = Words.For(column.Name, random);
@@ -118,5 +120,5 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
     }
 
     private WorkloadInputException Full() =>
-        new($"the column {column.Name} allows each value once, and has no further one");
+        new($"ran out of distinct values for unique column {column.Name}");
 }

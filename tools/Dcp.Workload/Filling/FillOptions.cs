@@ -3,10 +3,10 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>Number of rows for each table, and allowed values for columns.</summary>
-/// <param name="Rows">Rows of each table that <paramref name="RowsOf"/> does not name.</param>
-/// <param name="RowsOf">By the table's name, with or without its schema.</param>
-/// <param name="Values">Of a column, by <c>table.column</c>: some to choose from, or a range.</param>
+/// <summary>Row counts for tables and allowed values for columns.</summary>
+/// <param name="Rows">The row count for tables that are not in <paramref name="RowsOf"/>.</param>
+/// <param name="RowsOf">Row counts by table name, with or without the schema.</param>
+/// <param name="Values">A list or range of values, by <c>table.column</c>.</param>
 internal sealed record FillOptions(
     long Rows,
     IReadOnlyDictionary<string, long> RowsOf,
@@ -16,9 +16,9 @@ internal sealed record FillOptions(
 {
     public const long MostRows = 1_000_000_000;
 
-    private const string RowsForm = "--rows: a number, or TABLE=NUMBER, parted by commas: 10000,orders=1000000";
+    private const string RowsForm = "--rows: expected a comma-separated list of NUMBER or TABLE=NUMBER";
 
-    /// <exception cref="WorkloadInputException">A text is of no such form.</exception>
+    /// <exception cref="WorkloadInputException">An option has invalid syntax.</exception>
     public static FillOptions Parse(string rows, IEnumerable<string> values, int seed)
     {
         long all = 10_000;
@@ -30,7 +30,7 @@ internal sealed record FillOptions(
                 !long.TryParse(part[(at + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
                 || count > MostRows
             )
-                throw new WorkloadInputException($"{RowsForm}, each up to {MostRows}; '{part}' is not that");
+                throw new WorkloadInputException($"{RowsForm} (at most {MostRows}), got '{part}'");
             if (at < 0)
                 all = count;
             else
@@ -43,7 +43,7 @@ internal sealed record FillOptions(
             var at = value.IndexOf('=', StringComparison.Ordinal);
             if (at < 0 || value.LastIndexOf('.', at) < 1)
                 throw new WorkloadInputException(
-                    $"--set: TABLE.COLUMN=ONE|ANOTHER or TABLE.COLUMN=FROM..TO is needed, not '{value}'"
+                    $"--set: expected TABLE.COLUMN=ONE|ANOTHER or TABLE.COLUMN=FROM..TO, got '{value}'"
                 );
             given[value[..at]] = value[(at + 1)..];
         }

@@ -2,9 +2,9 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>A table that data are made for.</summary>
-/// <param name="Unique">Column numbers of each index that allows a value once.</param>
-/// <param name="Checks">Conditions on one column, in the database's words.</param>
+/// <summary>A table to generate data for.</summary>
+/// <param name="Unique">The column numbers of each unique index.</param>
+/// <param name="Checks">Single-column check constraints, as the database prints them.</param>
 internal sealed record FilledTable(
     long Id,
     string Schema,
@@ -15,12 +15,12 @@ internal sealed record FilledTable(
     ILookup<int, string> Checks
 )
 {
-    /// <summary>As SQL has it.</summary>
+    /// <summary>The quoted, schema-qualified name.</summary>
     public string Sql => $"{SqlName.Quote(Schema)}.{SqlName.Quote(Name)}";
 
     public TableColumn Column(int number) => Columns.First(column => column.Number == number);
 
-    /// <summary>Finds the user's entry for this table, with or without its schema, or for one of its columns.</summary>
+    /// <summary>Looks up the user's option for this table or one of its columns, with or without the schema.</summary>
     public bool TryGet<T>(IReadOnlyDictionary<string, T> given, string behind, out T? value) =>
         given.TryGetValue($"{Schema}.{Name}{behind}", out value) || given.TryGetValue(Name + behind, out value);
 }

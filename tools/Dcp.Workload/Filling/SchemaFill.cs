@@ -6,16 +6,16 @@ using Npgsql;
 namespace Dcp.Workload.Filling;
 
 /// <summary>
-/// Makes test data for the tables of a database, whatever they are: rows that their types, keys and checks allow, those
-/// first to which others refer. Tables that have rows are left alone. On PostgreSQL all happens or nothing.
+/// Generates test data for any schema, respecting column types, keys and check constraints. Referenced tables are
+/// filled first, and tables that already have rows are skipped. On PostgreSQL, everything runs in one transaction.
 /// </summary>
 internal static class SchemaFill
 {
     private const int MostKeys = 200_000;
 
-    /// <param name="progress">Gets a message for each completed step.</param>
-    /// <exception cref="WorkloadInputException">An option is wrong, or a table cannot be filled.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached, or refused something.</exception>
+    /// <param name="progress">Receives a message after each step.</param>
+    /// <exception cref="WorkloadInputException">An option is invalid, or a table cannot be filled.</exception>
+    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
     public static Task RunAsync(
         string uri,
         FillOptions options,
@@ -54,7 +54,7 @@ internal static class SchemaFill
             {
                 var hint =
                     e.SqlState == PostgresErrorCodes.CheckViolation
-                        ? "; --set TABLE.COLUMN=... names allowed values"
+                        ? "; specify valid values with --set TABLE.COLUMN=..."
                         : "";
                 throw new WorkloadFailedException(
                     $"{table.Schema}.{table.Name}: {e.MessageText} (SQLSTATE {e.SqlState}){hint}",
@@ -87,7 +87,7 @@ internal static class SchemaFill
             return;
         if (await connection.AskAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {table.Sql})", cancellation))
         {
-            progress.Report($"{table.Schema}.{table.Name}: has rows, and is left as it is");
+            progress.Report($"{table.Schema}.{table.Name}: skipped, already has rows");
             return;
         }
 
@@ -103,7 +103,8 @@ internal static class SchemaFill
                 keys.Add(reference, known);
             else if (reference.Columns.Any(number => table.Column(number).IsRequired))
                 throw new WorkloadInputException(
-                    $"{table.Schema}.{table.Name}: {table.Column(reference.Columns[0]).Name} has to refer to a row of {target?.Name ?? "a table that you may not fill"}, and there is none"
+                    $"{table.Schema}.{table.Name}: {table.Column(reference.Columns[0]).Name} must reference "
+                        + $"{target?.Name ?? "a table that you cannot insert into"}, but no row is available"
                 );
         }
 
@@ -116,12 +117,12 @@ internal static class SchemaFill
     private static void Check(FillOptions options, IReadOnlyList<FilledTable> tables)
     {
         if (tables.Count == 0)
-            throw new WorkloadInputException("there is no table that this user may fill");
+            throw new WorkloadInputException("found no table that this user can insert into");
         foreach (var name in options.RowsOf.Keys)
         {
             if (!tables.Any(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
                 throw new WorkloadInputException(
-                    $"--rows: there is no table '{name}'; these are: {string.Join(", ", tables.Select(table => table.Name))}"
+                    $"--rows: unknown table '{name}'; available: {string.Join(", ", tables.Select(table => table.Name))}"
                 );
         }
 
@@ -134,11 +135,11 @@ internal static class SchemaFill
                     )
                 )
             )
-                throw new WorkloadInputException($"--set: there is no column '{name}'");
+                throw new WorkloadInputException($"--set: unknown column '{name}'");
         }
     }
 
-    /// <summary>Those first to which others refer. Where tables refer to each other, one has to begin.</summary>
+    /// <summary>Orders referenced tables first. Cycles are broken at a nullable foreign key if possible.</summary>
     private static IEnumerable<FilledTable> InOrder(IReadOnlyList<FilledTable> tables)
     {
         HashSet<long> done = [];

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>Reads from the catalog what tables a user may fill, and what must be true of their rows.</summary>
+/// <summary>Reads from the catalog the tables that the user can insert into, and their constraints.</summary>
 internal static class SchemaReader
 {
     private const string Tables = """
@@ -67,7 +67,7 @@ internal static class SchemaReader
                         .Where(one => one.Table == table.Id && !one.IsCheck)
                         .Select(one => new TableReference(one.Columns, one.Target, one.Keys)),
                 ],
-                // An index of an expression has 0 in a column's place.
+                // An expression index has 0 in place of a column number.
                 [.. unique.Where(one => one.Table == table.Id && !one.Columns.Contains(0)).Select(one => one.Columns)],
                 rules
                     .Where(one => one.Table == table.Id && one is { IsCheck: true, Columns.Length: 1 })
@@ -106,6 +106,6 @@ internal static class SchemaReader
     private static (long Table, int[] Columns) IndexOf(NpgsqlDataReader row) =>
         (row.GetInt64(0), row.GetFieldValue<int[]>(1));
 
-    /// <param name="Text">The condition of a check.</param>
+    /// <param name="Text">The constraint's definition.</param>
     private sealed record Rule(long Table, bool IsCheck, int[] Columns, long Target, int[] Keys, string Text);
 }

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>Makes the rows of one table and copies them into it.</summary>
+/// <summary>Generates the rows of one table and loads them with COPY.</summary>
 internal sealed class TableFiller
 {
     private const int MostTries = 100;
@@ -19,7 +19,7 @@ internal sealed class TableFiller
     private readonly List<(TableReference Reference, IReadOnlyList<string[]> Keys, bool IsUnique)> _references = [];
     private readonly List<(int[] Places, HashSet<string> Seen)> _unique = [];
 
-    /// <param name="keys">Keys that the table's foreign keys can refer to; columns without one stay NULL.</param>
+    /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
     public TableFiller(
         FilledTable table,
         FillOptions options,
@@ -50,11 +50,11 @@ internal sealed class TableFiller
             );
     }
 
-    /// <summary>Maximum number of rows.</summary>
+    /// <summary>A unique foreign key limits the row count to the number of referenced keys.</summary>
     public long MostRows =>
         _references.Where(one => one.IsUnique).Select(one => (long)one.Keys.Count).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <exception cref="WorkloadInputException">No further row can be made.</exception>
+    /// <exception cref="WorkloadInputException">No more valid rows can be generated.</exception>
     public async Task RunAsync(NpgsqlConnection connection, long rows, CancellationToken cancellation)
     {
         if (_columns.Length == 0)
@@ -108,7 +108,7 @@ internal sealed class TableFiller
         }
 
         throw new WorkloadInputException(
-            $"{_table.Name}: after {row} rows no further one is found that its unique indexes allow; ask for fewer by --rows {_table.Name}={row}"
+            $"{_table.Name}: ran out of unique values after {row} rows; use --rows {_table.Name}={row}"
         );
     }
 
@@ -134,7 +134,7 @@ internal sealed class TableFiller
     private static string Key(string?[] values, int[] places) =>
         string.Join('\u001f', places.Select(place => values[place]));
 
-    /// <summary>COPY's text form: tabs between values, \N for NULL.</summary>
+    /// <summary>Writes a row in COPY's text format: tab-separated, with \N for NULL.</summary>
     private static void Write(StringBuilder text, string?[] values)
     {
         foreach (var (i, value) in values.Index())

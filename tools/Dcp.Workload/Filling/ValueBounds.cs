@@ -3,11 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.Workload.Filling;
 
-/// <summary>Values that a column's checks, or its user, allow.</summary>
-/// <param name="Choices">The only values; null for any.</param>
+/// <summary>The values allowed for a column by its check constraints or by the user.</summary>
+/// <param name="Choices">The list of allowed values; null for any.</param>
 internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decimal? From, decimal? To)
 {
-    /// <summary>Reads conditions as the database prints them, such as <c>CHECK ((price > (0)::numeric))</c>.</summary>
+    /// <summary>
+    /// Parses constraints as the database prints them, such as <c>CHECK ((price > (0)::numeric))</c>.
+    /// </summary>
     public static ValueBounds Of(IEnumerable<string> checks)
     {
         ValueBounds bounds = new(null, null, null);
@@ -43,7 +45,7 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
         return bounds;
     }
 
-    /// <summary>Reads <c>one|another</c> or <c>1..5</c>.</summary>
+    /// <summary>Parses <c>one|another</c> or <c>1..5</c>.</summary>
     public static ValueBounds Parse(string text) =>
         Range().Match(text) is { Success: true } range
             ? new ValueBounds(

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Filling;
 
-/// <summary>Random texts that fit a column's name. They contain no real person's data.</summary>
+/// <summary>Generates random text that suits a column's name. None of it is real personal data.</summary>
 internal static class Words
 {
     private static readonly string[] s_first =

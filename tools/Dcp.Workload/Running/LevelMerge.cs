@@ -3,14 +3,14 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Makes one result of the levels of a schedule, adding histograms and counts.</summary>
+/// <summary>Merges the levels of a stepped run into one result by summing histograms and counts.</summary>
 internal static class LevelMerge
 {
     private static readonly ResultSum s_sum = new(Enumerable.Max);
 
-    /// <param name="levels">At least one, in the order in which they ran.</param>
-    /// <param name="steps">The numbers of connections that were asked for.</param>
-    /// <param name="partial">The reason why levels are missing; null if all have run.</param>
+    /// <param name="levels">At least one, in run order.</param>
+    /// <param name="steps">The requested connection counts.</param>
+    /// <param name="partial">The reason why levels are missing; null if all of them ran.</param>
     public static RunResult Merge(IReadOnlyList<RunResult> levels, IReadOnlyList<int> steps, string? partial)
     {
         var first = levels[0];

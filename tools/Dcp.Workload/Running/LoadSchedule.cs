@@ -5,17 +5,17 @@ using Dcp.Workload.Workloads;
 namespace Dcp.Workload.Running;
 
 /// <summary>
-/// Phases with their numbers of clients and rates. A client that is part of two consecutive phases keeps its
-/// connection; clients with the highest numbers start last and stop first.
+/// A sequence of phases, each with a client count and a rate. A client that is active in consecutive phases keeps its
+/// connection. The highest-numbered clients start last and stop first.
 /// </summary>
 internal static class LoadSchedule
 {
     private const int MostPhases = 1000;
     private const string Form =
-        "connections, cycles a second (- for as many as there can be), seconds of ramp, minutes";
+        "connections, cycles per second (- for unlimited), ramp seconds, minutes";
 
-    /// <summary>Reads a file with a phase in each line.</summary>
-    /// <exception cref="WorkloadInputException">Not a valid schedule; the message has the line number.</exception>
+    /// <summary>Reads a file with one phase per line.</summary>
+    /// <exception cref="WorkloadInputException">The schedule is invalid.</exception>
     public static IReadOnlyList<LoadPhase> Read(string path)
     {
         List<LoadPhase> phases = [];
@@ -27,7 +27,7 @@ internal static class LoadSchedule
             phases.Add(
                 Parse(text)
                     ?? throw new WorkloadInputException(
-                        $"{path}:{index + 1}: '{text}' is no phase; a line has {Form}: 64, -, 30, 5"
+                        $"{path}:{index + 1}: invalid phase '{text}'; expected {Form}, such as 64, -, 30, 5"
                     )
             );
         }
@@ -35,12 +35,14 @@ internal static class LoadSchedule
         return phases.Count is > 0 and <= MostPhases && phases.Any(phase => phase.Connections > 0)
             ? phases
             : throw new WorkloadInputException(
-                $"{path}: 1 to {MostPhases} phases are needed, and one of them with connections; each line has {Form}"
+                $"{path}: expected 1 to {MostPhases} phases, at least one with connections; each line has {Form}"
             );
     }
 
-    /// <summary>When a client is there, from the start of the run on; times that touch each other are two.</summary>
-    /// <param name="number">Number of the client in the whole run, from 0.</param>
+    /// <summary>
+    /// The intervals in which a client is active, relative to the start of the run. Adjacent ones are not merged.
+    /// </summary>
+    /// <param name="number">The client's zero-based number in the whole run.</param>
     public static IEnumerable<(TimeSpan From, TimeSpan To)> TimesOf(IReadOnlyList<LoadPhase> phases, int number)
     {
         var start = TimeSpan.Zero;
@@ -77,7 +79,7 @@ internal static class LoadSchedule
         return new LoadPhase(connections, rate, TimeSpan.FromSeconds(ramp), TimeSpan.FromMinutes(minutes));
     }
 
-    /// <summary>Up to a week's worth of seconds; null for anything else.</summary>
+    /// <summary>Parses a number up to 604,800 (a week in seconds). Returns null for anything else.</summary>
     private static double? Number(string text) =>
         double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
         && number <= 604_800
@@ -85,9 +87,9 @@ internal static class LoadSchedule
             : null;
 }
 
-/// <summary>A part of a run's schedule.</summary>
-/// <param name="Connections">Clients at its end; 0 for a pause.</param>
-/// <param name="Rate">Cycles a second over all connections; null for as many as there can be.</param>
-/// <param name="Ramp">Time from its start in which clients are added or removed, evenly.</param>
-/// <param name="Duration">The ramp included.</param>
+/// <summary>One phase of a load schedule.</summary>
+/// <param name="Connections">The client count after the ramp; 0 for a pause.</param>
+/// <param name="Rate">Total cycles per second; null for unlimited.</param>
+/// <param name="Ramp">The initial period over which clients are evenly added or removed.</param>
+/// <param name="Duration">Includes the ramp.</param>
 internal sealed record LoadPhase(int Connections, double? Rate, TimeSpan Ramp, TimeSpan Duration);

@@ -4,8 +4,8 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Totals of one phase of a schedule. Not thread-safe.</summary>
-/// <param name="start">From the start of the figures.</param>
+/// <summary>Totals for one phase of a schedule. Not thread-safe.</summary>
+/// <param name="start">Offset from the start of measurement.</param>
 internal sealed class PhaseTotals(LoadPhase phase, TimeSpan start)
 {
     private readonly HistogramSet _totals = new();
@@ -25,8 +25,8 @@ internal sealed class PhaseTotals(LoadPhase phase, TimeSpan start)
         _reconnects += report.Reconnects;
     }
 
-    /// <param name="runStart">When the figures begin.</param>
-    /// <param name="runEnd">End of the run, which may be before the phase's planned end.</param>
+    /// <param name="runStart">The start of measurement.</param>
+    /// <param name="runEnd">The end of the run, which may precede the phase's planned end.</param>
     public LevelResult ToResult(IReadOnlyList<string> operations, DateTimeOffset runStart, DateTimeOffset runEnd)
     {
         var end = runStart + End;

@@ -1,23 +1,23 @@
 namespace Dcp.Workload.Running;
 
 /// <summary>
-/// Number of retries of a transaction that the database asked to repeat, and the delays before them: at first
-/// <see cref="First"/>, then doubled each time up to <see cref="Longest"/>. Each is a random time between half and all
-/// of that, so that transactions that collided do not collide again.
+/// Limits the retries of a transaction and spaces them with exponential backoff, from <see cref="First"/> up to
+/// <see cref="Longest"/>. Each delay is jittered to between half and all of its value, so that conflicting transactions
+/// do not collide again.
 /// </summary>
 internal sealed record RetryPolicy
 {
     public static RetryPolicy Default { get; } = new();
 
-    /// <summary>Repetitions of one transaction, after which its error counts as one.</summary>
+    /// <summary>Maximum retries per transaction, after which it counts as an error.</summary>
     public int Limit { get; init; } = 10;
 
     public TimeSpan First { get; init; } = TimeSpan.FromMilliseconds(50);
 
     public TimeSpan Longest { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <param name="retry">Number of the retry, from 0.</param>
-    /// <returns>Delay before it; null if there must be no further retry.</returns>
+    /// <param name="retry">The zero-based retry number.</param>
+    /// <returns>The delay, or null if the retries are exhausted.</returns>
     public TimeSpan? DelayBefore(int retry, Random random)
     {
         if (retry >= Limit)

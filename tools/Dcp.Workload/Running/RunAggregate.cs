@@ -8,10 +8,10 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Adds up the workers' reports. Thread-safe.</summary>
+/// <summary>Aggregates the workers' reports. Thread-safe.</summary>
 internal sealed class RunAggregate
 {
-    /// <summary>Seconds from one periodic table to the next.</summary>
+    /// <summary>Interval between the periodic tables.</summary>
     public const int PeriodSeconds = 10;
 
     private readonly Lock _gate = new();
@@ -31,7 +31,7 @@ internal sealed class RunAggregate
     private DateTimeOffset _start;
     private DateTimeOffset _periodStart;
 
-    /// <param name="now">Stands for the start until there is one.</param>
+    /// <param name="now">Used as the start time until the run begins.</param>
     public RunAggregate(RunPlan plan, DateTimeOffset now)
     {
         _plan = plan;
@@ -47,10 +47,9 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <summary>Connections that the run is to have.</summary>
+    /// <summary>The target number of connections.</summary>
     public int Connections => _plan.Connections;
 
-    /// <summary>Connections that are open now.</summary>
     public int OpenConnections
     {
         get
@@ -60,9 +59,7 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <summary>
-    /// The last kind of error seen when a connection was opened, for people; null when there was none.
-    /// </summary>
+    /// <summary>Describes the last kind of connection error seen; null if there was none.</summary>
     public string? ConnectError
     {
         get
@@ -75,7 +72,7 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <summary>No operation has been recorded yet.</summary>
+    /// <summary>True if no operation has been recorded yet.</summary>
     public bool IsEmpty
     {
         get
@@ -85,8 +82,8 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <summary>The cycles begin now.</summary>
-    /// <param name="measuredFrom">When the figures begin: the run's start, as its result has it.</param>
+    /// <summary>Marks the start of the cycles.</summary>
+    /// <param name="measuredFrom">The start of measurement, which the result reports as its start time.</param>
     public void Begin(DateTimeOffset measuredFrom)
     {
         lock (_gate)
@@ -97,7 +94,7 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <exception cref="WorkloadFailedException">The report has an invalid histogram.</exception>
+    /// <exception cref="WorkloadFailedException">The report contains an invalid histogram.</exception>
     public void Add(int worker, WorkerReport report)
     {
         lock (_gate)
@@ -120,14 +117,14 @@ internal sealed class RunAggregate
             _retries += report.Retries;
             _reconnects += report.Reconnects;
 
-            // A worker that could not open all its connections has closed them by now; the user needs the number before
-            // that.
+            // A worker that could not open all of its connections has already closed them, but the user needs to see
+            // how many it reached.
             _openConnections[worker] = report.Final && _phase != RunPhase.Opening ? 0 : report.OpenConnections;
             _timeline.Complete(worker, report.Final ? int.MaxValue : report.Second);
         }
     }
 
-    /// <summary>A worker is gone without a last report.</summary>
+    /// <summary>Records that a worker exited without a final report.</summary>
     public void Leave(int worker)
     {
         lock (_gate)

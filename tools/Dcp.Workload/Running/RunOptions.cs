@@ -3,112 +3,109 @@ using Dcp.Workload.Running.Workers;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Workload, target and length of a run.</summary>
+/// <summary>The workload, target and duration of a run.</summary>
 internal sealed record RunOptions
 {
     /// <summary>Name of the workload; see <see cref="Workloads.WorkloadRegistry"/>.</summary>
     public required string Workload { get; init; }
 
-    /// <summary>Connection URI, password included.</summary>
+    /// <summary>Connection URI, including the password.</summary>
     public required string Uri { get; init; }
 
-    /// <summary>Name of the target in the result: <c>direct</c>, <c>managed</c> ...</summary>
+    /// <summary>The target's name in the result, such as <c>direct</c> or <c>managed</c>.</summary>
     public string Target { get; init; } = "direct";
 
-    /// <summary>Name of the run; null for workload and start time.</summary>
+    /// <summary>Null derives the name from the workload and start time.</summary>
     public string? RunName { get; init; }
 
-    /// <summary>Purpose of the run, for the report; null for the default of its kind.</summary>
+    /// <summary>The report's title; null for the default.</summary>
     public string? Title { get; init; }
 
-    /// <summary>Number of the round in a comparison, from 1; null outside of one.</summary>
+    /// <summary>The round number in a comparison, starting at 1; null outside a comparison.</summary>
     public int? Round { get; init; }
 
-    /// <summary>This run repeats the first target of a comparison.</summary>
+    /// <summary>This is a control run, which repeats the first target of a comparison.</summary>
     public bool IsControl { get; init; }
 
-    /// <summary>The workload's arguments as given; defaults stand for the others.</summary>
+    /// <summary>The workload arguments that the user gave. The others take their defaults.</summary>
     public IReadOnlyDictionary<string, string> Arguments { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Worker processes.</summary>
+    /// <summary>Number of worker processes.</summary>
     public int Workers { get; init; } = 1;
 
-    /// <summary>Connections over all workers; never more than there are iterations.</summary>
+    /// <summary>Total connections across all workers, capped at the number of iterations.</summary>
     public int Connections { get; init; } = 1;
 
     /// <summary>
-    /// A schedule of levels: connections of each, which take the place of <see cref="Connections"/>, and of which each
-    /// has
-    /// <see cref="Duration"/> and the warm-up for itself. Empty for none.
+    /// Connection counts for a stepped load, overriding <see cref="Connections"/>. Each level has its own warm-up and
+    /// runs for <see cref="Duration"/>. Empty for none.
     /// </summary>
     public IReadOnlyList<int> Steps { get; init; } = [];
 
     /// <summary>
-    /// Clients that come and go while the run lasts, in place of <see cref="Connections"/>, <see cref="Duration"/>,
+    /// Phases that vary the load during the run, replacing <see cref="Connections"/>, <see cref="Duration"/>,
     /// <see cref="Rate"/> and <see cref="Ramp"/>. Empty for none.
     /// </summary>
     public IReadOnlyList<LoadPhase> Schedule { get; init; } = [];
 
-    /// <summary>Cycles over all connections, shared evenly among them; null for no limit.</summary>
+    /// <summary>Total cycles, divided evenly among the connections; null for no limit.</summary>
     public long? Iterations { get; init; }
 
-    /// <summary>No cycle begins after this time; null for no limit.</summary>
+    /// <summary>No cycle starts after this time; null for no limit.</summary>
     public TimeSpan? Duration { get; init; }
 
     /// <summary>
-    /// Cycles a second over all connections, due at random times (a Poisson process) whether or not a connection is
-    /// free: a cycle's latency counts from when it was due. Null for each client as fast as it can.
+    /// Target rate in total cycles per second. Cycles are scheduled as a Poisson process whether or not a connection is
+    /// free, and latency is measured from the scheduled start. Null runs each client as fast as possible.
     /// </summary>
     public double? Rate { get; init; }
 
     /// <summary>
-    /// Cycles that begin before this time is over do not count, neither as iterations nor in any figure.
+    /// Cycles that start during the warm-up are excluded from the iteration count and the statistics.
     /// </summary>
     public TimeSpan WarmUp { get; init; }
 
     /// <summary>
-    /// Time over which the clients start, evenly, each opening its connection then. Without one all connections are
-    /// opened before the first cycle begins.
+    /// The period over which clients start and connect, evenly spaced. Without a ramp, all connections are opened
+    /// before the first cycle.
     /// </summary>
     public TimeSpan Ramp { get; init; }
 
-    /// <summary>
-    /// Time after which a connection is closed and opened again, each 20 % more or less; null for never.
-    /// </summary>
+    /// <summary>Connections are reopened after this time, with 20% jitter; null for never.</summary>
     public TimeSpan? ConnectionLifetime { get; init; }
 
     /// <summary>application_name, unless the URI has one; null for the workload's name.</summary>
     public string? ApplicationName { get; init; }
 
-    /// <summary>When false, each of a cycle's steps is one explicit transaction.</summary>
+    /// <summary>If false, each step of a cycle runs in an explicit transaction.</summary>
     public bool Autocommit { get; init; } = true;
 
-    /// <summary>Use prepared statements on the server. Not every pooler supports them.</summary>
+    /// <summary>Uses server-side prepared statements, which not every pooler supports.</summary>
     public bool Prepare { get; init; } = true;
 
-    /// <summary>Seed of the random numbers: runs with the same seed do the same work. Null for a random one.</summary>
+    /// <summary>Runs with the same random seed do the same work. Null picks a seed at random.</summary>
     public int? Seed { get; init; }
 
-    /// <summary>URI of a pooler's admin console, asked each second how long clients wait; null for none.</summary>
+    /// <summary>A pooler's admin console, polled every second for client wait times; null for none.</summary>
     public string? ConsoleUri { get; init; }
 
-    /// <summary>Endpoint that shows the run's current figures; null for none.</summary>
+    /// <summary>The endpoint that serves the run's live metrics; null for none.</summary>
     public MetricsEndpoint? Metrics { get; init; }
 
-    /// <summary>Starts the worker processes; null to start this program again.</summary>
+    /// <summary>Starts the worker processes; null launches this executable.</summary>
     public IWorkerLauncher? Launcher { get; init; }
 
-    /// <summary>Maximum number of connections that are being opened at once, over all workers.</summary>
+    /// <summary>Maximum concurrent connection attempts across all workers.</summary>
     public int OpeningAtOnce { get; init; } = 32;
 
-    /// <summary>Time limit for opening all connections, before the first cycle.</summary>
+    /// <summary>Timeout for opening all connections before the first cycle.</summary>
     public TimeSpan OpenLimit { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Time limit for finishing the current cycles at the end of the run; after it they are abandoned and not counted.
+    /// Grace period for cycles in progress at the end of the run. Cycles that exceed it are abandoned and not counted.
     /// </summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same, when the run is interrupted.</summary>
+    /// <summary>The grace period if the run is interrupted.</summary>
     public TimeSpan InterruptGrace { get; init; } = TimeSpan.FromSeconds(2);
 }

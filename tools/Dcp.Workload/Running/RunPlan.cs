@@ -8,7 +8,7 @@ using Dcp.Workload.Workloads.Script;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Options that were checked, with everything found that they name.</summary>
+/// <summary>Validated run options, with the workload and URIs resolved.</summary>
 internal sealed class RunPlan
 {
     public const int MaximumWorkers = 256;
@@ -42,7 +42,7 @@ internal sealed class RunPlan
 
     public PostgresUri Uri { get; }
 
-    /// <summary>The pooler's console; null if it is not used.</summary>
+    /// <summary>The pooler's admin console; null if it is not used.</summary>
     public PostgresUri? Console { get; }
 
     public int Connections { get; }
@@ -53,14 +53,14 @@ internal sealed class RunPlan
 
     public string ApplicationName => Options.ApplicationName ?? Workload.Name;
 
-    /// <exception cref="WorkloadInputException">Something is not known or not allowed.</exception>
+    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
     public static RunPlan Check(RunOptions options)
     {
         if (options.Schedule.Count > 0)
         {
             Require(
                 options is { Steps.Count: 0, Iterations: null, Rate: null, WarmUp.Ticks: 0, Ramp.Ticks: 0 },
-                "schedule: it says how many connections do how much and how long: no steps, iterations, rate, ramp and warmup are allowed beside it"
+                "schedule: cannot be combined with steps, iterations, rate, ramp or warmup"
             );
             options = options with
             {
@@ -73,38 +73,38 @@ internal sealed class RunPlan
         var arguments = WorkloadArguments.Check(workload.Arguments, WithSeed(options, workload));
         var uri = PostgresUri.Parse(options.Uri);
         var console = options.ConsoleUri is null ? null : PostgresUri.ParseConsole(options.ConsoleUri);
-        Require(options.Workers is >= 1 and <= MaximumWorkers, $"workers: 1 to {MaximumWorkers} are allowed");
+        Require(options.Workers is >= 1 and <= MaximumWorkers, $"workers: must be between 1 and {MaximumWorkers}");
         Require(
             options.Connections is >= 1 and <= MaximumConnections,
-            $"concurrency: 1 to {MaximumConnections} are allowed"
+            $"concurrency: must be between 1 and {MaximumConnections}"
         );
         Require(
             options.Steps.Count <= MaximumSteps && options.Steps.All(s => s is >= 1 and <= MaximumConnections),
-            $"steps: up to {MaximumSteps} numbers of connections, each 1 to {MaximumConnections}, are allowed"
+            $"steps: expected up to {MaximumSteps} connection counts, each between 1 and {MaximumConnections}"
         );
         Require(
             options.Steps.Count == 0 || (options.Duration is not null && options.Iterations is null),
-            "steps: each level runs for a time: --step-duration is needed, and no iterations are allowed"
+            "steps: requires --step-duration and cannot be combined with iterations"
         );
-        Require(options.Iterations is null or >= 1, "iterations: at least 1 is needed");
+        Require(options.Iterations is null or >= 1, "iterations: must be at least 1");
         Require(
             options.Duration is null || options.Duration > TimeSpan.Zero,
-            "duration: more than 0 seconds are needed"
+            "duration: must be greater than 0 seconds"
         );
         Require(
             options.Rate is null or (> 0 and <= MaximumRate),
-            $"rate: more than 0 and up to {MaximumRate} cycles a second are allowed"
+            $"rate: must be greater than 0 and at most {MaximumRate} cycles per second"
         );
-        Require(options.Ramp >= TimeSpan.Zero, "ramp: 0 seconds or more are allowed");
-        Require(options.WarmUp >= TimeSpan.Zero, "warmup: 0 seconds or more are allowed");
-        Require(options.OpenLimit > TimeSpan.Zero, "open-limit: more than 0 seconds are needed");
+        Require(options.Ramp >= TimeSpan.Zero, "ramp: must not be negative");
+        Require(options.WarmUp >= TimeSpan.Zero, "warmup: must not be negative");
+        Require(options.OpenLimit > TimeSpan.Zero, "open-limit: must be greater than 0 seconds");
         Require(
             options.ConnectionLifetime is null || options.ConnectionLifetime > TimeSpan.Zero,
-            "conn-duration: more than 0 seconds are needed"
+            "conn-duration: must be greater than 0 seconds"
         );
         Require(
             options.RunName is null || RunResultFile.IsValidName(options.RunName),
-            $"name: '{options.RunName}' cannot name a run; up to 100 letters, digits, '.', '_' and '-' can"
+            $"name: invalid run name '{options.RunName}'; use up to 100 letters, digits, '.', '_' and '-'"
         );
         return new RunPlan(options, workload, arguments, uri, console);
     }
@@ -112,7 +112,6 @@ internal sealed class RunPlan
     public string RunName(DateTimeOffset start) =>
         Options.RunName ?? $"{RunResultFile.ValidName(Workload.Name)}.{start.UtcDateTime:yyyyMMdd_HHmmss}";
 
-    /// <summary>Settings of worker number <paramref name="index"/>.</summary>
     public WorkerSettings SettingsFor(int index) =>
         new(
             index,
@@ -137,7 +136,7 @@ internal sealed class RunPlan
             Options.InterruptGrace
         );
 
-    /// <summary>The options that a reader of the result needs to repeat the run; durations in seconds.</summary>
+    /// <summary>The options needed to reproduce the run, with durations in seconds.</summary>
     public IReadOnlyDictionary<string, string> Describe() =>
         new Dictionary<string, string>
         {
@@ -159,7 +158,7 @@ internal sealed class RunPlan
             ["seed"] = Options.Seed?.ToString(CultureInfo.InvariantCulture) ?? "",
         };
 
-    /// <summary>Uses the run's seed for the random numbers of a script too, unless it has its own.</summary>
+    /// <summary>Passes the run's seed to a script, unless the script's own seed was given.</summary>
     private static IReadOnlyDictionary<string, string> WithSeed(RunOptions options, IWorkload workload)
     {
         if (options.Seed is not int seed)

@@ -2,11 +2,11 @@ using Dcp.Workload.Output;
 
 namespace Dcp.Workload.Running;
 
-/// <summary>Progress of a run; reported each second.</summary>
-/// <param name="Elapsed">Since the figures begin; zero before.</param>
-/// <param name="Cycles">Cycles that ended, over all workers.</param>
-/// <param name="Errors">Errors so far, retried ones not counted.</param>
-/// <param name="Period">Totals of the last ten seconds, by operation; null except in every tenth second.</param>
+/// <summary>A run's progress, reported every second.</summary>
+/// <param name="Elapsed">Time since measurement began; zero before that.</param>
+/// <param name="Cycles">Completed cycles across all workers.</param>
+/// <param name="Errors">Errors so far, excluding those that were retried.</param>
+/// <param name="Period">Totals for the last ten seconds by operation, in every tenth report; otherwise null.</param>
 internal sealed record RunProgress(
     RunPhase Phase,
     string RunName,
@@ -22,7 +22,7 @@ internal sealed record RunProgress(
     IReadOnlyList<PeriodRow>? Period
 )
 {
-    /// <summary>Completed part of the run, 0 to 1; null if it has no end.</summary>
+    /// <summary>The completed fraction of the run, from 0 to 1; null if the run is unbounded.</summary>
     public double? Fraction
     {
         get
@@ -35,10 +35,9 @@ internal sealed record RunProgress(
     }
 }
 
-/// <summary>Phases of a run.</summary>
 internal enum RunPhase
 {
-    /// <summary>Connections are being opened; no cycle has begun.</summary>
+    /// <summary>Connections are being opened, and no cycle has started.</summary>
     Opening,
 
     /// <summary>Cycles run but are not counted.</summary>

@@ -8,23 +8,22 @@ using Dcp.Workload.Workloads;
 namespace Dcp.Workload.Running;
 
 /// <summary>
-/// Runs a workload: starts the worker processes, has them begin together, and adds up their reports. It has no
-/// connection to the database itself during the run.
+/// Runs a workload: launches the worker processes, starts them together, and aggregates their reports. The runner
+/// itself holds no database connection during the run.
 /// </summary>
 internal sealed class WorkloadRunner(TimeProvider time)
 {
-    /// <summary>
-    /// Runs to the end of <paramref name="options"/>, or until <paramref name="cancellation"/> ends the run early.
-    /// </summary>
-    /// <param name="progress">Receives the progress each second, on a thread of the thread pool; may be null.</param>
+    /// <summary>Runs until done or canceled.</summary>
+    /// <param name="progress">Called every second on a thread pool thread; may be null.</param>
     /// <returns>
-    /// The result. One that ended early, by cancellation or by an error that came later than the start, says so in
-    /// <see cref="RunResult.Partial"/>.
+    /// The result. If the run was canceled or failed after it started, <see cref="RunResult.Partial"/> gives the
+    /// reason.
     /// </returns>
-    /// <exception cref="WorkloadInputException">The options are wrong.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached or lacks the data, or no worker could
-    /// start.</exception>
-    /// <exception cref="OperationCanceledException">Cancelled before the run had started.</exception>
+    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
+    /// <exception cref="WorkloadFailedException">
+    /// The database is unreachable or lacks the data, or a worker could not start.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">Canceled before the run started.</exception>
     public Task<RunResult> RunAsync(
         RunOptions options,
         IProgress<RunProgress>? progress,
@@ -37,7 +36,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
             : RunLevelsAsync(options, progress, cancellation);
     }
 
-    /// <summary>Runs one level after the other, each with workers and connections of its own.</summary>
+    /// <summary>Runs the levels in turn, each with new workers and connections.</summary>
     private async Task<RunResult> RunLevelsAsync(
         RunOptions options,
         IProgress<RunProgress>? progress,
@@ -117,7 +116,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         }
     }
 
-    /// <summary>Waits until every connection is open, so that all clients are there from the first cycle on.</summary>
+    /// <summary>Waits until every connection is open, so that all clients take part from the first cycle.</summary>
     private async Task OpenAsync(
         WorkerGroup workers,
         RunAggregate aggregate,
@@ -143,18 +142,17 @@ internal sealed class WorkloadRunner(TimeProvider time)
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             reason =
-                $"the {options.OpenLimit.TotalSeconds:0.#} s for that are over"
+                $"timed out after {options.OpenLimit.TotalSeconds:0.#} s"
                 + (aggregate.ConnectError is string error ? $"; {error}" : "");
         }
 
         throw new WorkloadFailedException(
-            $"{aggregate.OpenConnections} of {aggregate.Connections} connections are open, no cycle has begun: {reason}"
+            $"{aggregate.OpenConnections} of {aggregate.Connections} connections opened, run not started: {reason}"
         );
     }
 
     /// <summary>
-    /// Looks before the workers start whether the database is there and has the data, so that one clear error comes
-    /// out.
+    /// Checks the database and its data before the workers start, so that a problem produces one clear error.
     /// </summary>
     private static Task<(string Version, LoadedData? Data)> ProbeAsync(RunPlan plan, CancellationToken cancellation) =>
         ConnectionFactory.VisitAsync(

@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.Workload.Workloads;
 
 /// <summary>
-/// A workload: its tables and data, and what its clients do. One instance serves a process; everything that belongs to
-/// a run is in <see cref="IWorkloadRun"/>, everything that belongs to a client in <see cref="IWorkloadClient"/>.
+/// A workload: its tables, its data and its clients' behavior. One instance serves a whole process. Per-run state is in
+/// <see cref="IWorkloadRun"/>, and per-client state in <see cref="IWorkloadClient"/>.
 /// </summary>
 internal interface IWorkload
 {
@@ -21,20 +21,20 @@ internal interface IWorkload
     /// <summary>Arguments for creating the data, mainly its size.</summary>
     IReadOnlyList<WorkloadArgument> InitArguments { get; }
 
-    /// <summary>The table on which the size of the data is noted; null for a workload that notes none.</summary>
+    /// <summary>The table whose comment records the data size; null if the workload records none.</summary>
     string? MainTable => null;
 
-    /// <summary>Names of the transactions, in the order of a cycle.</summary>
+    /// <summary>Names of the transactions, in cycle order.</summary>
     IReadOnlyList<string> Operations { get; }
 
-    /// <summary>Those of them that a run with these arguments has; the others appear in no result of it.</summary>
+    /// <summary>The operations that these arguments enable. The others do not appear in the results.</summary>
     IReadOnlyList<string> OperationsOf(WorkloadArguments arguments) => Operations;
 
     /// <summary>
-    /// Creates tables and data. Does nothing if they exist in this size, and creates them again if they exist in
-    /// another one; tables of the same names that do not belong to this workload are not changed.
+    /// Creates the tables and loads the data. Does nothing if they already exist at this size, and recreates them if
+    /// the size differs. Never changes unrelated tables that have the same names.
     /// </summary>
-    /// <exception cref="WorkloadInputException">Such tables are in the way.</exception>
+    /// <exception cref="WorkloadInputException">Unrelated tables have the same names.</exception>
     Task InitializeAsync(
         NpgsqlConnection connection,
         Dialect dialect,
@@ -43,7 +43,7 @@ internal interface IWorkload
         CancellationToken cancellation
     );
 
-    /// <summary>Looks at the data before a run; called once in each worker process.</summary>
+    /// <summary>Inspects the data before a run. Called once in each worker process.</summary>
     /// <exception cref="PostgresException">A table is missing (42P01).</exception>
     Task<IWorkloadRun> OpenAsync(
         NpgsqlConnection connection,
@@ -53,9 +53,7 @@ internal interface IWorkload
         CancellationToken cancellation
     );
 
-    /// <summary>
-    /// Looks after a run, or during one, whether the data is as the workload's transactions leave it.
-    /// </summary>
+    /// <summary>Checks that the data is consistent, during or after a run.</summary>
     /// <returns>The checks with their results.</returns>
     /// <exception cref="WorkloadInputException">This workload has nothing to check.</exception>
     /// <exception cref="PostgresException">A table is missing (42P01).</exception>
@@ -67,28 +65,28 @@ internal interface IWorkload
 }
 
 /// <summary>
-/// A workload with its arguments and the facts about its data, shared by all clients of a process. Thread-safe.
+/// A workload with its arguments and facts about its data, shared by all clients of a process. Thread-safe.
 /// </summary>
 internal interface IWorkloadRun
 {
-    /// <param name="number">Number of the client in the whole run, from 0, over all workers.</param>
-    /// <param name="random">Belongs to this client from now on.</param>
+    /// <param name="number">The client's zero-based number across all workers.</param>
+    /// <param name="random">The client takes ownership of it.</param>
     IWorkloadClient CreateClient(int number, Random random, TimeProvider time);
 }
 
-/// <summary>The work of one client, cycle by cycle. Used by one task at a time.</summary>
+/// <summary>Produces one client's cycles. Used by one task at a time.</summary>
 internal interface IWorkloadClient
 {
     /// <summary>
-    /// Waits for this client's pause, then returns its next transactions. The pause is part of the cycle.
+    /// Waits for the client's think time, which is part of the cycle, then returns its next transactions.
     /// </summary>
-    /// <exception cref="OperationCanceledException"><paramref name="stop"/> was asked for while it waited.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="stop"/> was canceled during the wait.</exception>
     ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop);
 }
 
-/// <summary>Something that has to be true of a workload's data, and whether it is.</summary>
-/// <param name="Claim">The rule, for the user: <c>every event has exactly one status</c>.</param>
-/// <param name="Checked">Rows that were looked at.</param>
-/// <param name="Wrong">Rows of which it is not true.</param>
+/// <summary>The result of checking one invariant of a workload's data.</summary>
+/// <param name="Claim">The invariant in words, such as <c>every event has exactly one status</c>.</param>
+/// <param name="Checked">Number of rows checked.</param>
+/// <param name="Wrong">Number of rows that violate it.</param>
 /// <param name="Examples">Keys of some of these rows, with their errors.</param>
 internal sealed record WorkloadCheck(string Claim, long Checked, long Wrong, IReadOnlyList<string> Examples);

@@ -5,15 +5,15 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads;
 
-/// <summary>
-/// Size of a workload's data, as <see cref="TableInitializer"/> has recorded it in the tables' comments.
-/// </summary>
-/// <param name="Noun">Noun for the rows, which is also the name of <c>init</c>'s argument for their number:
-/// <c>flights</c>.</param>
+/// <summary>The size of a workload's data, as recorded by <see cref="TableInitializer"/> in a table comment.</summary>
+/// <param name="Noun">
+/// The word for the rows, such as <c>flights</c>. It is also the name of the <c>init</c> argument that sets their
+/// number.
+/// </param>
 internal sealed partial record LoadedData(long Rows, string Noun)
 {
-    /// <summary>Null where nothing is noted.</summary>
-    /// <param name="mainTable">One of this program's own names.</param>
+    /// <summary>Returns null if no size is recorded.</summary>
+    /// <param name="mainTable">Must be a trusted name, because it is not escaped.</param>
     public static async Task<LoadedData?> ReadAsync(
         NpgsqlConnection connection,
         string mainTable,
@@ -33,7 +33,7 @@ internal sealed partial record LoadedData(long Rows, string Noun)
             : null;
     }
 
-    /// <summary>The arguments of <c>init</c> that make the same again.</summary>
+    /// <summary>The <c>init</c> arguments that recreate this data.</summary>
     public IReadOnlyDictionary<string, string> InitArguments =>
         new Dictionary<string, string>
         {

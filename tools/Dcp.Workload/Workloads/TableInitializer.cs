@@ -5,14 +5,14 @@ using Npgsql;
 namespace Dcp.Workload.Workloads;
 
 /// <summary>
-/// Creates a workload's tables and their data. A comment on each table marks it as the workload's, and the one on the
-/// main table has the number of loaded rows. It is written last, so a second run knows whether the data is complete,
-/// and never drops other tables. In PostgreSQL everything is one transaction. In CockroachDB, where such a large one
-/// would fail, an interrupted load is repeated from the beginning.
+/// Creates a workload's tables and loads their data. A comment marks each table as the workload's, so that other tables
+/// are never dropped. The main table's comment also records the row count, and is written last to show that the load
+/// completed. PostgreSQL does everything in one transaction. CockroachDB cannot handle one that large, so an
+/// interrupted load there starts over.
 /// </summary>
-/// <param name="mark">Begins the comment on each table.</param>
-/// <param name="noun">Noun for the main table's rows: <c>flights</c>.</param>
-/// <param name="form">Version of the tables' schema; tables of an older one are created again.</param>
+/// <param name="mark">Prefix of each table's comment.</param>
+/// <param name="noun">The word for the main table's rows, such as <c>flights</c>.</param>
+/// <param name="form">The schema version. Tables with an older version are recreated.</param>
 internal abstract class TableInitializer(
     NpgsqlConnection connection,
     Dialect dialect,
@@ -23,11 +23,11 @@ internal abstract class TableInitializer(
     int form = 1
 )
 {
-    /// <summary>Name of a flag of <c>init</c>: create the tables again even if they exist.</summary>
+    /// <summary>The <c>init</c> flag that recreates the tables even if they exist.</summary>
     public const string FreshName = "fresh";
 
     public static WorkloadArgument Fresh { get; } =
-        WorkloadArgument.Flag(FreshName, "make tables and data again, even if they exist");
+        WorkloadArgument.Flag(FreshName, "recreate the tables and data even if they exist");
 
     protected NpgsqlConnection Connection => connection;
 
@@ -35,22 +35,22 @@ internal abstract class TableInitializer(
 
     protected IProgress<string> Progress => progress;
 
-    /// <summary>Every table, in the order in which they are made.</summary>
+    /// <summary>All tables, in creation order.</summary>
     protected abstract IReadOnlyList<string> Tables { get; }
 
-    /// <summary>The one whose rows are counted.</summary>
+    /// <summary>The table whose row count is recorded.</summary>
     protected abstract string MainTable { get; }
 
-    /// <summary>The comment on <see cref="MainTable"/> once everything is there.</summary>
+    /// <summary>The comment on <see cref="MainTable"/> after a complete load.</summary>
     private string Done => $"{mark}: {rows} {noun}{(form == 1 ? "" : $", form {form}")}";
 
-    /// <exception cref="WorkloadInputException">The database has other tables of the same names.</exception>
+    /// <exception cref="WorkloadInputException">Unrelated tables have the same names.</exception>
     public async Task RunAsync(bool fresh, CancellationToken cancellation)
     {
         var present = await FindTablesAsync(cancellation);
         if (!fresh && present.Count == Tables.Count && present[MainTable] == Done)
         {
-            progress.Report($"{rows:N0} {noun} are there already: nothing to do");
+            progress.Report($"{rows:N0} {noun} are already loaded: nothing to do");
             return;
         }
 
@@ -67,17 +67,17 @@ internal abstract class TableInitializer(
             await transaction.CommitAsync(cancellation);
         }
 
-        progress.Report("making statistics");
+        progress.Report("collecting statistics");
         foreach (var sql in Analyze())
             await ExecuteAsync(sql, cancellation);
     }
 
-    /// <summary>Makes the tables, empty.</summary>
+    /// <summary>Creates the empty tables.</summary>
     protected abstract Task CreateAsync(CancellationToken cancellation);
 
     protected abstract Task LoadAsync(CancellationToken cancellation);
 
-    /// <summary>Steps after loading the data, with their descriptions for the progress display.</summary>
+    /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
     protected abstract IEnumerable<(string Step, string Sql)> Finish();
 
     protected Task ExecuteAsync(string sql, CancellationToken cancellation, params NpgsqlParameter[] parameters) =>
@@ -87,7 +87,7 @@ internal abstract class TableInitializer(
     {
         if (present.Count > 0)
         {
-            progress.Report($"dropping the present tables ({present.GetValueOrDefault(MainTable, "incomplete")})");
+            progress.Report($"dropping the existing tables ({present.GetValueOrDefault(MainTable, "incomplete")})");
             await ExecuteAsync($"DROP TABLE {string.Join(", ", present.Keys)}", cancellation);
         }
 
@@ -97,14 +97,16 @@ internal abstract class TableInitializer(
         await LoadAsync(cancellation);
         foreach (var (step, sql) in Finish())
         {
-            progress.Report($"making {step}");
+            progress.Report($"creating {step}");
             await ExecuteAsync(sql, cancellation);
         }
 
         await CommentAsync(MainTable, Done, cancellation);
     }
 
-    /// <summary>The statistics that plans and size estimates need. Not inside a transaction.</summary>
+    /// <summary>
+    /// Statements that collect statistics for the planner and for size estimates. They cannot run in a transaction.
+    /// </summary>
     private IEnumerable<string> Analyze() =>
         dialect == Dialect.CockroachDb
             ? Tables.Select(t => $"CREATE STATISTICS dcp_init FROM {t}")
@@ -113,7 +115,7 @@ internal abstract class TableInitializer(
     private Task CommentAsync(string table, string text, CancellationToken cancellation) =>
         ExecuteAsync($"COMMENT ON TABLE {table} IS '{text}'", cancellation);
 
-    /// <summary>Tables of our names in the schema where ours would be made, with their comments.</summary>
+    /// <summary>Finds tables with this workload's names in the current schema, and returns their comments.</summary>
     private async Task<Dictionary<string, string>> FindTablesAsync(CancellationToken cancellation)
     {
         var names = string.Join(", ", Tables.Select(t => $"'{t}'"));
@@ -138,7 +140,8 @@ internal abstract class TableInitializer(
         if (others.Length > 0)
         {
             throw new WorkloadInputException(
-                $"there is a table {string.Join(", ", others)} already that this workload did not make: drop it, or use another database"
+                $"table {string.Join(", ", others)} already exists and was not created by this workload: "
+                    + "drop it, or use another database"
             );
         }
     }

@@ -4,8 +4,8 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Workloads;
 
 /// <summary>
-/// Reads a user's text file, and refuses one in an old code page, whose text would be read incorrectly: its first
-/// letter with an accent is not valid UTF-8.
+/// Reads a user's text file. A file in a legacy code page is rejected instead of being misread, because its first
+/// accented letter is invalid UTF-8.
 /// </summary>
 internal static class TextFile
 {
@@ -16,8 +16,9 @@ internal static class TextFile
         ([0xFE, 0xFF], new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
     ];
 
-    /// <exception cref="WorkloadInputException">The file does not exist, cannot be read, or is neither UTF-8 nor marked
-    /// as UTF-16; the message has the line.</exception>
+    /// <exception cref="WorkloadInputException">
+    /// The file is missing or unreadable, or is neither UTF-8 nor UTF-16 with a byte order mark.
+    /// </exception>
     public static string Read(string path)
     {
         try
@@ -47,11 +48,11 @@ internal static class TextFile
         }
         catch (DecoderFallbackException e)
         {
-            var wrong = e.BytesUnknown is { Length: > 0 } unknown ? $"the byte 0x{unknown[0]:X2}" : "half a character";
+            var wrong = e.BytesUnknown is { Length: > 0 } unknown ? $"the byte 0x{unknown[0]:X2}" : "an incomplete character";
             throw Refuse(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), wrong);
         }
     }
 
     private static WorkloadInputException Refuse(string path, int lines, string what) =>
-        new($"{path}:{lines + 1}: {what} is no text in UTF-8; save the file as UTF-8");
+        new($"{path}:{lines + 1}: {what} is not valid UTF-8 text; save the file as UTF-8");
 }

@@ -5,12 +5,12 @@ using Npgsql;
 namespace Dcp.Workload.Workloads;
 
 /// <summary>
-/// Checks data with queries for rows that violate a rule. All use one snapshot, so a workload may run at the same time;
-/// nothing is written.
+/// Checks data with queries for rows that violate a rule. They are read-only and share one snapshot, so a workload may
+/// run at the same time.
 /// </summary>
 internal sealed class VerificationQueries(NpgsqlConnection connection)
 {
-    /// <summary>Rows named for each claim that is not true.</summary>
+    /// <summary>Maximum example rows per failed check.</summary>
     public const int MostExamples = 5;
 
     private readonly List<WorkloadCheck> _checks = [];
@@ -32,17 +32,16 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
         return queries._checks;
     }
 
-    /// <summary>Adds a check that was made.</summary>
+    /// <summary>Records a check that the caller ran.</summary>
     public void Add(WorkloadCheck check) => _checks.Add(check);
 
-    /// <param name="sql">A query for one number.</param>
+    /// <param name="sql">A query that returns one number.</param>
     public async Task<long> CountAsync(string sql, CancellationToken cancellation) =>
         Convert.ToInt64(await connection.AskAsync<object>(sql, cancellation), CultureInfo.InvariantCulture);
 
-    /// <summary>Adds a check.</summary>
-    /// <param name="checkedRows">Number of rows that the claim is about.</param>
-    /// <param name="violations">A query of one column of text: a row for each thing that is wrong, saying which and
-    /// what.</param>
+    /// <summary>Runs a check and records its result.</summary>
+    /// <param name="checkedRows">Number of rows that the check covers.</param>
+    /// <param name="violations">A query with one text column, which identifies and describes each violation.</param>
     public async Task CheckAsync(string claim, long checkedRows, string violations, CancellationToken cancellation)
     {
         var found = await connection.ReadAsync(

@@ -4,7 +4,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads;
 
-/// <summary>The arguments of one run: the user's checked values, and the defaults. Immutable.</summary>
+/// <summary>The arguments of one run: the user's validated values plus the defaults. Immutable.</summary>
 internal sealed class WorkloadArguments
 {
     private readonly IReadOnlyList<WorkloadArgument> _known;
@@ -16,9 +16,8 @@ internal sealed class WorkloadArguments
         _values = values;
     }
 
-    /// <summary>Checks the user's arguments against the known ones.</summary>
-    /// <exception cref="WorkloadInputException">An argument that is not known, or a value that is not
-    /// allowed.</exception>
+    /// <summary>Validates the user's arguments.</summary>
+    /// <exception cref="WorkloadInputException">An argument is unknown or missing, or a value is invalid.</exception>
     public static WorkloadArguments Check(
         IReadOnlyList<WorkloadArgument> known,
         IReadOnlyDictionary<string, string> given
@@ -29,7 +28,7 @@ internal sealed class WorkloadArguments
         {
             var argument = known.FirstOrDefault(a => a.Name == name)
                 ?? throw new WorkloadInputException(
-                    $"argument '{name}' is not known; these are: {string.Join(", ", known.Select(a => a.Name))}"
+                    $"unknown argument '{name}'; available: {string.Join(", ", known.Select(a => a.Name))}"
                 );
             values[name] = argument.Read(text);
         }
@@ -39,22 +38,24 @@ internal sealed class WorkloadArguments
             if (!values.ContainsKey(argument.Name))
                 values[argument.Name] = argument.Default
                     ?? throw new WorkloadInputException(
-                        $"argument {argument.Name} has to be given: {argument.Meaning}"
+                        $"argument {argument.Name} is required: {argument.Meaning}"
                     );
         }
 
         return new WorkloadArguments(known, values);
     }
 
-    /// <summary>Reads arguments from a JSON object of numbers, booleans and strings. Does not check them.</summary>
-    /// <exception cref="WorkloadInputException">Not such an object.</exception>
+    /// <summary>
+    /// Parses arguments from a JSON object of numbers, booleans and strings, without validating them.
+    /// </summary>
+    /// <exception cref="WorkloadInputException">The text is not such an object.</exception>
     public static IReadOnlyDictionary<string, string> ReadJson(string json)
     {
         try
         {
             using var document = JsonDocument.Parse(json);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
-                throw new WorkloadInputException("arguments have to be a JSON object, for instance {\"delay\": 100}");
+                throw new WorkloadInputException("arguments must be a JSON object, such as {\"delay\": 100}");
             Dictionary<string, string> given = [];
             foreach (var property in document.RootElement.EnumerateObject())
             {
@@ -66,7 +67,7 @@ internal sealed class WorkloadArguments
                         or JsonValueKind.False;
                 if (!isScalar)
                     throw new WorkloadInputException(
-                        $"argument {property.Name}: {property.Value.GetRawText()} is not a number, text or boolean"
+                        $"argument {property.Name}: {property.Value.GetRawText()} is not a number, string or boolean"
                     );
                 if (!given.TryAdd(property.Name, property.Value.ToString()))
                     throw new WorkloadInputException($"argument {property.Name} is given twice");
@@ -76,11 +77,11 @@ internal sealed class WorkloadArguments
         }
         catch (JsonException e)
         {
-            throw new WorkloadInputException($"arguments are not JSON: {e.Message}", e);
+            throw new WorkloadInputException($"arguments are not valid JSON: {e.Message}", e);
         }
     }
 
-    /// <summary>The flag exists and is set.</summary>
+    /// <summary>Returns true if the flag exists and is set.</summary>
     public bool Has(string flag) => _values.TryGetValue(flag, out var value) && value == "true";
 
     public int Int(string name) => int.Parse(_values[name], CultureInfo.InvariantCulture);
@@ -89,6 +90,6 @@ internal sealed class WorkloadArguments
 
     public string Text(string name) => _values[name];
 
-    /// <summary>Every argument, in the workload's order, as text.</summary>
+    /// <summary>All arguments as text, in the workload's order.</summary>
     public IReadOnlyDictionary<string, string> ToDictionary() => _known.ToDictionary(a => a.Name, a => _values[a.Name]);
 }

@@ -5,18 +5,17 @@ using Dcp.Workload.Workloads.Train;
 
 namespace Dcp.Workload.Workloads;
 
-/// <summary>Every workload there is. A new one is written as an <see cref="IWorkload"/> and added here.</summary>
+/// <summary>The built-in workloads. To add one, implement <see cref="IWorkload"/> and list it here.</summary>
 internal static class WorkloadRegistry
 {
     public static IReadOnlyList<IWorkload> All { get; } =
     [new FlightsWorkload(), .. TrainVariant.All.Select(v => new TrainWorkload(v))];
 
     /// <summary>
-    /// The workload of that name, or that of SQL files: <c>FILE.sql</c>, several in order, <c>a.sql+b.sql</c>, or with
-    /// weights, <c>a.sql@3,b.sql@1</c>, or a directory of them.
+    /// Finds a built-in workload by name, or reads scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
+    /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory.
     /// </summary>
-    /// <exception cref="WorkloadInputException">There is none of that name; the message lists those there are. Or a
-    /// file is wrong.</exception>
+    /// <exception cref="WorkloadInputException">The name is unknown, or a script is invalid.</exception>
     public static IWorkload Find(string name)
     {
         if (All.FirstOrDefault(w => w.Name == name) is IWorkload known)
@@ -24,11 +23,12 @@ internal static class WorkloadRegistry
         return ScriptChoice.IsOne(name)
             ? new ScriptWorkload(name, ScriptChoice.Read(name))
             : throw new WorkloadInputException(
-                $"workload '{name}' is not known; these are: {string.Join(", ", All.Select(w => w.Name))}, and SQL files: FILE.sql, a.sql+b.sql in order, a.sql@3,b.sql@1 by weight, or a directory"
+                $"unknown workload '{name}'; available: {string.Join(", ", All.Select(w => w.Name))}, "
+                    + "or SQL files: FILE.sql, a.sql+b.sql (in order), a.sql@3,b.sql@1 (weighted), or a directory"
             );
     }
 
-    /// <summary>Advice after an error about a missing table: the command that creates it, if there is one.</summary>
+    /// <summary>A hint to append to a missing-table error, naming the command that creates the table, if any.</summary>
     public static string HintForMissingTable(string name) =>
-        ScriptChoice.IsOne(name) ? "" : $"; 'dcp workload init {name}' makes the tables";
+        ScriptChoice.IsOne(name) ? "" : $"; run 'dcp workload init {name}' to create the tables";
 }

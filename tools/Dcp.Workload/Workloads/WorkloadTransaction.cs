@@ -5,16 +5,15 @@ namespace Dcp.Workload.Workloads;
 
 /// <summary>One step of a cycle, timed under its name.</summary>
 /// <param name="RunAsync">
-/// Does the work on a connection, and can be run again from its beginning when the database asks for that. Null when
-/// this cycle leaves the step out, which is counted apart.
+/// Does the work on a connection, and must be safe to retry from the start. Null if this cycle skips the step, which is
+/// counted separately.
 /// </param>
-/// <param name="IsExplicit">The runner begins and commits it as one explicit transaction, regardless of the run's
-/// autocommit.</param>
-/// <param name="Retries">Maximum number of retries if the database asks for them; null for the runner's
-/// default.</param>
-/// <param name="Isolation">Of the explicit transaction; unspecified is READ COMMITTED, which Npgsql asks for by
-/// itself.</param>
-/// <param name="NeedsLast">The step is omitted if a step before it failed.</param>
+/// <param name="IsExplicit">The runner wraps the step in an explicit transaction, even in autocommit mode.</param>
+/// <param name="Retries">Maximum number of retries; null for the runner's default.</param>
+/// <param name="Isolation">
+/// The isolation level of the explicit transaction. If unspecified, Npgsql requests READ COMMITTED.
+/// </param>
+/// <param name="NeedsLast">Skips the step if an earlier one failed.</param>
 internal readonly record struct WorkloadTransaction(
     string Name,
     Func<WorkloadConnection, CancellationToken, Task>? RunAsync,
@@ -24,9 +23,7 @@ internal readonly record struct WorkloadTransaction(
     bool NeedsLast = false
 )
 {
-    /// <summary>
-    /// The isolation that a database of this kind gives those who do not ask: what an application that says BEGIN has.
-    /// </summary>
+    /// <summary>The isolation level that a plain BEGIN gets on this kind of database.</summary>
     public static IsolationLevel DefaultIsolation(Dialect dialect) =>
         dialect == Dialect.CockroachDb ? IsolationLevel.Serializable : IsolationLevel.Unspecified;
 }

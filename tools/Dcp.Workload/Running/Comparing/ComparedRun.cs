@@ -2,11 +2,13 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>A run of a comparison and what came of it.</summary>
-/// <param name="Result">Null when there is none at all.</param>
-/// <param name="Failure">The reason why there is no result, or only a partial one, which is kept but not included in
-/// any figure. Null after a complete run.</param>
-/// <param name="IsControl">This run repeats the first target, to show how much equal runs differ.</param>
+/// <summary>One run of a comparison and its outcome.</summary>
+/// <param name="Result">Null if the run produced no result.</param>
+/// <param name="Failure">
+/// The reason for a missing or partial result; null after a complete run. A partial result is kept, but excluded from
+/// the statistics.
+/// </param>
+/// <param name="IsControl">This is a control run, which repeats the first target to measure run-to-run noise.</param>
 internal sealed record ComparedRun(string Target, int Round, RunResult? Result, string? Failure, bool IsControl = false)
 {
     public bool Counts => Result is not null && Failure is null;

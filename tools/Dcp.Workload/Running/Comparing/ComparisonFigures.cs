@@ -5,7 +5,7 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Running.Comparing;
 
 /// <summary>
-/// Makes figures of a comparison's runs: median and range of the rounds, and how they compare with the first target's.
+/// Summarizes a comparison: the median and range over the rounds, and the change from the first target.
 /// </summary>
 internal static class ComparisonFigures
 {
@@ -20,7 +20,7 @@ internal static class ComparisonFigures
         var plan = RunPlan.Check(options.RunOf(options.Targets[0], 1));
         RunResult[] counted = [.. runs.Where(run => run.Counts).Select(run => run.Result!)];
 
-        // That a target failed in every round is a finding too.
+        // A target that failed in every round is also a finding.
         if (options.Targets.Any(target => counted.All(run => run.Target != target.Name)))
             counted = [.. runs.Select(run => run.Result).OfType<RunResult>().Where(run => run.Partial is null)];
         return new ComparisonResult
@@ -81,7 +81,7 @@ internal static class ComparisonFigures
             [.. runs.Where(run => run.Target == target.Name && !run.IsControl)];
     }
 
-    /// <param name="first">Runs of the first target, with which this one is compared; none for itself.</param>
+    /// <param name="first">The baseline runs of the first target; empty for that target itself.</param>
     private static TargetFigures Figures(
         string name,
         IReadOnlyList<ComparedRun> runs,
@@ -155,6 +155,7 @@ internal static class ComparisonFigures
         ComparedRun[] failed = [.. runs.Where(r => !r.Counts)];
         return failed.Length == 0
             ? null
-            : $"{failed.Length} of {Numbers.Count(runs.Count, "run")} {(failed.Length == 1 ? "does" : "do")} not count: {string.Join("; ", failed.Select(r => $"{r.Label}, round {r.Round}: {r.Failure}"))}";
+            : $"{failed.Length} of {Numbers.Count(runs.Count, "run")} excluded: "
+                + $"{string.Join("; ", failed.Select(r => $"{r.Label}, round {r.Round}: {r.Failure}"))}";
     }
 }

@@ -1,42 +1,40 @@
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>Work, targets and rounds of a comparison.</summary>
 internal sealed record ComparisonOptions
 {
     public const int MaximumTargets = 20;
     public const int MaximumRounds = 1000;
 
-    /// <summary>Of runs that last for a time, unless one is named.</summary>
+    /// <summary>Applies to timed runs.</summary>
     public static readonly TimeSpan DefaultWarmUp = TimeSpan.FromSeconds(3);
 
-    /// <summary>The work: the same for every target, but for what names the target.</summary>
+    /// <summary>Run options shared by all targets.</summary>
     public required RunOptions Work { get; init; }
 
-    /// <summary>At least two; the others are compared with the first.</summary>
+    /// <summary>At least two. The first is the baseline.</summary>
     public required IReadOnlyList<ComparisonTarget> Targets { get; init; }
 
-    /// <summary>First seed for the random numbers of all rounds, unless the work has its own.</summary>
+    /// <summary>The base random seed for all rounds, unless <see cref="Work"/> has one.</summary>
     private int Seed { get; } = Random.Shared.Next(1_000_000_000);
 
-    /// <summary>Runs of each target.</summary>
+    /// <summary>Number of runs per target.</summary>
     public int Rounds { get; init; } = 3;
 
-    /// <summary>Each round also runs the first target a second time, to show how much equal runs differ.</summary>
+    /// <summary>Runs the first target twice in each round, to measure run-to-run noise.</summary>
     public bool HasControl { get; init; } = true;
 
-    /// <summary>Create the workload's data again before each run, in the same size.</summary>
+    /// <summary>Reloads the workload's data, at the same size, before each run.</summary>
     public bool IsFresh { get; init; }
 
-    /// <summary>Time between two runs, for the database to come to rest.</summary>
+    /// <summary>Time between runs, to let the database settle.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>First part of the runs' names; null for the workload's name.</summary>
+    /// <summary>Prefix of the run names; null for the workload's name.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Login for looking into the database during each run; null for not looking.</summary>
+    /// <summary>URI for sampling database statistics during each run; null disables sampling.</summary>
     public string? SampleUri { get; init; }
 
-    /// <summary>Options of the run against a target in a round.</summary>
     public RunOptions RunOf(ComparisonTarget target, int round) =>
         Work with
         {
@@ -46,14 +44,12 @@ internal sealed record ComparisonOptions
             IsControl = target.IsControl,
             Round = round,
 
-            // The same work for all targets of a round, and other work in the next.
+            // All targets do the same work within a round, and different work in the next.
             Seed = unchecked((Work.Seed ?? Seed) + round),
         };
 
-    /// <summary>
-    /// The targets in the order of a round: each round begins with another, so that none always comes first.
-    /// </summary>
-    /// <param name="round">From 1.</param>
+    /// <summary>The order of targets in a round. It rotates, so that no target always runs first.</summary>
+    /// <param name="round">The round number, starting at 1.</param>
     public IEnumerable<ComparisonTarget> OrderOf(int round)
     {
         ComparisonTarget[] all = [.. Targets, .. HasControl ? [Targets[0] with { IsControl = true }] : Targets.Take(0)];

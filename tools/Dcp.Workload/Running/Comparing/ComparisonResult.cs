@@ -4,12 +4,11 @@ using System.Text.Json.Serialization;
 namespace Dcp.Workload.Running.Comparing;
 
 /// <summary>
-/// A comparison, as written to <c>compare.json</c>: figures over all rounds. Everything else is in the files of the
-/// runs.
+/// The contents of <c>compare.json</c>: statistics over all rounds. The details are in each run's own file.
 /// </summary>
 internal sealed record ComparisonResult
 {
-    /// <summary>Version of this file's form.</summary>
+    /// <summary>Version of the file format.</summary>
     public int Schema { get; init; } = 1;
 
     public required string Workload { get; init; }
@@ -22,36 +21,34 @@ internal sealed record ComparisonResult
 
     public required int Workers { get; init; }
 
-    /// <summary>Rounds that were asked for.</summary>
+    /// <summary>Number of rounds requested.</summary>
     public required int Rounds { get; init; }
 
-    /// <summary>Seconds between two runs.</summary>
     public required double PauseSeconds { get; init; }
 
     public required IReadOnlyDictionary<string, string> Arguments { get; init; }
 
     public required IReadOnlyDictionary<string, string> Options { get; init; }
 
-    /// <summary>The reason why some rounds are not included; null if all are.</summary>
+    /// <summary>The reason why some rounds were excluded; null if none were.</summary>
     public string? Partial { get; init; }
 
-    /// <summary>Summary of the runs in sentences; failures come first.</summary>
+    /// <summary>A summary of the runs in sentences, with failures first.</summary>
     public IReadOnlyList<string> Findings { get; init; } = [];
 
-    /// <summary>The first target once more, by which chance is measured; null when that was left out.</summary>
+    /// <summary>The control runs of the first target, which measure noise; null if they were disabled.</summary>
     public TargetFigures? Control { get; init; }
 
-    /// <summary>The targets at each number of connections, for a comparison by levels.</summary>
+    /// <summary>Results for each connection count, if the load was stepped.</summary>
     public IReadOnlyList<LevelFigures> Levels { get; init; } = [];
 
-    /// <summary>In the order in which they were named: the others are compared with the first.</summary>
+    /// <summary>In the order given. The first is the baseline.</summary>
     public required IReadOnlyList<TargetFigures> Targets { get; init; }
 }
 
-/// <summary>All targets at one number of connections.</summary>
+/// <summary>Results of all targets at one connection count.</summary>
 internal sealed record LevelFigures(int Connections, IReadOnlyList<TargetFigures> Targets);
 
-/// <summary>The JSON form of a comparison.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

@@ -3,16 +3,17 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>One of the things that a comparison connects to.</summary>
-/// <param name="IsControl">This target repeats the first one, to show how much equal runs differ.</param>
-/// <param name="ConsoleUri">Admin console of a pooler, asked how long clients wait; null for none.</param>
+/// <summary>A database or pooler that takes part in a comparison.</summary>
+/// <param name="IsControl">This is the control, which repeats the first target to measure run-to-run noise.</param>
+/// <param name="ConsoleUri">The pooler's admin console, polled for client wait times; null for none.</param>
 internal sealed record ComparisonTarget(string Name, string Uri, string? ConsoleUri = null, bool IsControl = false)
 {
     /// <summary>
-    /// Reads <c>name=uri,name=uri</c>. A comma that no <c>name=postgresql://</c> follows belongs to the URI before it.
+    /// Parses <c>name=uri,name=uri</c>. A comma that is not followed by <c>name=postgresql://</c> is part of the
+    /// preceding URI.
     /// </summary>
     /// <param name="option">The option's name, for error messages.</param>
-    /// <exception cref="WorkloadInputException">Not of that form, or a name occurs twice.</exception>
+    /// <exception cref="WorkloadInputException">The syntax is invalid, or a name occurs twice.</exception>
     public static IReadOnlyList<(string Name, string Uri)> Split(string option, IEnumerable<string> given)
     {
         List<(string Name, string Uri)> pairs = [];
@@ -31,7 +32,8 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
                 pairs[^1] = pairs[^1] with { Uri = $"{pairs[^1].Uri},{piece}" };
             else
                 throw new WorkloadInputException(
-                    $"{option}: NAME=URI is needed, several with commas between them, as in direct=postgresql://app@127.0.0.1:5432/app"
+                    $"{option}: expected a comma-separated list of NAME=URI, "
+                        + "such as direct=postgresql://app@127.0.0.1:5432/app"
                 );
         }
 
@@ -39,7 +41,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         {
             if (!RunResultFile.IsValidName(name))
                 throw new WorkloadInputException(
-                    $"{option}: '{name}' cannot name a target; letters, digits, '.', '_' and '-' can"
+                    $"{option}: invalid target name '{name}'; use letters, digits, '.', '_' and '-'"
                 );
             if (pairs.Count(p => p.Name == name) > 1)
                 throw new WorkloadInputException($"{option}: '{name}' is given twice");
@@ -48,8 +50,8 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         return pairs;
     }
 
-    /// <summary>Puts targets and consoles together.</summary>
-    /// <exception cref="WorkloadInputException">A console of a target that there is not.</exception>
+    /// <summary>Matches targets with their consoles.</summary>
+    /// <exception cref="WorkloadInputException">A console belongs to an unknown target.</exception>
     public static IReadOnlyList<ComparisonTarget> Combine(
         IReadOnlyList<(string Name, string Uri)> targets,
         IReadOnlyList<(string Name, string Uri)> consoles
@@ -59,7 +61,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         {
             if (targets.All(t => t.Name != name))
                 throw new WorkloadInputException(
-                    $"console: '{name}' is none of the targets: {string.Join(", ", targets.Select(t => t.Name))}"
+                    $"console: '{name}' is not one of the targets: {string.Join(", ", targets.Select(t => t.Name))}"
                 );
         }
 

@@ -5,18 +5,18 @@ using Npgsql;
 namespace Dcp.Workload.Running.Comparing;
 
 /// <summary>
-/// Brings PostgreSQL to the same state before each run: no dead rows, fresh statistics, nothing left to write from
-/// earlier runs. A step that the login may not do, or that the database does not know, is left out.
+/// Puts PostgreSQL in the same state before each run: no dead rows, fresh statistics and no pending writes from earlier
+/// runs. Steps that the user lacks privileges for, or that the database does not support, are skipped.
 /// </summary>
 internal static class DatabaseSettling
 {
-    // Only tables that were written to: the database may be large and have other users' tables.
+    // Only modified tables, because the database may be large and contain other users' tables.
     private const string FindTables = """
         SELECT string_agg(format('%I.%I', schemaname, relname), ', ') FROM pg_stat_user_tables
         WHERE n_dead_tup > 0 OR n_mod_since_analyze > 0
         """;
 
-    /// <param name="adminUri">May make a checkpoint.</param>
+    /// <param name="adminUri">A user who is allowed to run CHECKPOINT.</param>
     public static async Task RunAsync(string uri, string adminUri, CancellationToken cancellation)
     {
         if (await TryAsync(uri, FindTables, cancellation) is { Length: > 0 } tables)
@@ -38,7 +38,7 @@ internal static class DatabaseSettling
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            // A database that cannot be reached is the run's to report.
+            // The run itself reports an unreachable database.
             return null;
         }
     }

@@ -1,9 +1,9 @@
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>Receives the progress of a comparison.</summary>
+/// <summary>Receives progress notifications from a comparison.</summary>
 internal interface IComparisonObserver
 {
-    /// <returns>Receives the run's progress each second; may be null.</returns>
+    /// <returns>A receiver for the run's once-per-second progress, or null.</returns>
     IProgress<RunProgress>? Begin(string target, int round);
 
     void End(ComparedRun run);

@@ -2,12 +2,14 @@ using Dcp.Workload.Report;
 
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>A figure over the rounds of a target.</summary>
-/// <param name="Low">The least of the rounds.</param>
-/// <param name="High">The most.</param>
-/// <param name="ImprovementPercent">Improvement of the median over the first target's, in percent of the latter;
-/// negative if it is worse, null for the first target itself and if the first has none or 0.</param>
-/// <param name="Change">The same as a ratio, with its interval and whether the rounds allow to speak of it.</param>
+/// <summary>One metric, summarized over a target's rounds.</summary>
+/// <param name="Low">The minimum.</param>
+/// <param name="High">The maximum.</param>
+/// <param name="ImprovementPercent">
+/// Improvement of the median over the first target's, in percent; negative if worse. Null for the first target itself,
+/// or if its median is missing or 0.
+/// </param>
+/// <param name="Change">The change as a ratio, with its interval and statistical significance.</param>
 internal sealed record Measured(
     double Median,
     double Low,
@@ -20,7 +22,7 @@ internal sealed record Measured(
     public static Measured? Of(IReadOnlyList<double> values) =>
         Figure.OfAll(values) is { } figure ? new Measured(figure.Median, figure.Low, figure.High) : null;
 
-    /// <param name="isMoreBetter">True for a throughput, false for a latency.</param>
+    /// <param name="isMoreBetter">True for throughput, false for latency.</param>
     public Measured Against(Measured? first, bool isMoreBetter)
     {
         if (first is null || first.Median == 0)

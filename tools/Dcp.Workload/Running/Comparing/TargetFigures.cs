@@ -1,11 +1,11 @@
 namespace Dcp.Workload.Running.Comparing;
 
-/// <summary>A target's figures over its rounds. Those of runs that ended early are left out.</summary>
+/// <summary>A target's statistics over its rounds, excluding runs that ended early.</summary>
 internal sealed record TargetFigures
 {
     public required string Name { get; init; }
 
-    /// <summary>Connection URI without its password; null when no run came to a result.</summary>
+    /// <summary>Connection URI without the password; null if no run produced a result.</summary>
     public string? Uri { get; init; }
 
     public string? ServerVersion { get; init; }
@@ -13,18 +13,18 @@ internal sealed record TargetFigures
     /// <summary>The outcome of each round, in order.</summary>
     public required IReadOnlyList<RoundOutcome> Rounds { get; init; }
 
-    /// <summary>By the clock; null like all figures when no round came to its end.</summary>
+    /// <summary>By wall-clock time. Like all metrics, null if no round completed.</summary>
     public Measured? CyclesPerSecond { get; init; }
 
     public Measured? ConnectMeanMs { get; init; }
 
-    /// <summary>The first cycles of all clients at once, 95th percentile; null where they do not start so.</summary>
+    /// <summary>95th percentile of the clients' first cycles; null unless all clients start together.</summary>
     public Measured? FirstCycleP95Ms { get; init; }
 
-    /// <summary>Mean wait for a pooled server; null also when no console was asked.</summary>
+    /// <summary>Mean wait for a server connection; also null if no console was polled.</summary>
     public Measured? PoolWaitMeanMs { get; init; }
 
-    /// <summary>Errors of all rounds that count.</summary>
+    /// <summary>Errors in all included rounds.</summary>
     public long Errors { get; init; }
 
     public long Retries { get; init; }
@@ -43,6 +43,6 @@ internal sealed record OperationFigures(
 );
 
 /// <summary>Outcome of one round of a target.</summary>
-/// <param name="RunName">Name of its result; null if there is none.</param>
-/// <param name="Failure">The reason why it is not included in any figure; null if it is.</param>
+/// <param name="RunName">Name of the result; null if there is none.</param>
+/// <param name="Failure">The reason why the round was excluded; null if it was included.</param>
 internal sealed record RoundOutcome(int Round, string? RunName, string? Failure);

@@ -5,16 +5,12 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Running.Comparing;
 
 /// <summary>
-/// Runs the same work against several targets, round after round, each round in another order, with pauses between
-/// runs.
+/// Runs the same workload against several targets in rounds, rotating their order and pausing between runs.
 /// </summary>
 internal sealed class WorkloadComparison(TimeProvider time)
 {
-    /// <summary>
-    /// Runs to the end, or until <paramref name="cancellation"/> ends it early; a target that fails is tried again in
-    /// the next round.
-    /// </summary>
-    /// <exception cref="WorkloadInputException">The options are wrong.</exception>
+    /// <summary>Runs until done or canceled. A target that fails is tried again in the next round.</summary>
+    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
     public async Task<ComparisonResult> RunAsync(
         ComparisonOptions options,
         IComparisonObserver observer,
@@ -47,7 +43,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // The results so far are kept.
+            // Keep the results so far.
         }
 
         return ComparisonFigures.Make(options, runs, cancellation.IsCancellationRequested, start, time.GetUtcNow());
@@ -89,12 +85,12 @@ internal sealed class WorkloadComparison(TimeProvider time)
     private static void Check(ComparisonOptions options)
     {
         if (options.Targets.Count is < 2 or > ComparisonOptions.MaximumTargets)
-            throw new WorkloadInputException($"targets: 2 to {ComparisonOptions.MaximumTargets} are allowed");
+            throw new WorkloadInputException($"targets: expected 2 to {ComparisonOptions.MaximumTargets}");
         if (options.Rounds is < 1 or > ComparisonOptions.MaximumRounds)
-            throw new WorkloadInputException($"rounds: 1 to {ComparisonOptions.MaximumRounds} are allowed");
+            throw new WorkloadInputException($"rounds: must be between 1 and {ComparisonOptions.MaximumRounds}");
         if (options.Work is { Iterations: null, Duration: null, Schedule.Count: 0 })
             throw new WorkloadInputException(
-                "iterations or duration: a comparison needs one of them, as its runs have to end"
+                "iterations or duration: a comparison needs one of them, so that each run ends"
             );
         foreach (var target in options.Targets)
         {
@@ -104,7 +100,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
                 var name = $"{options.Name ?? plan.Workload.Name}.{target.Name}.r{options.Rounds}";
                 if (!RunResultFile.IsValidName(name))
                     throw new WorkloadInputException(
-                        $"name: '{name}' cannot name a run; up to 100 letters, digits, '.', '_' and '-' can"
+                        $"name: invalid run name '{name}'; use up to 100 letters, digits, '.', '_' and '-'"
                     );
             }
             catch (WorkloadInputException e)

@@ -7,16 +7,16 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Running.Metrics;
 
 /// <summary>
-/// Serves a run's current figures at <c>/metrics</c>, for Prometheus: one response per connection, which needs no web
-/// server in the program. (.NET's HttpListener fails to start if a request arrives at that moment.) Successive runs
-/// share the endpoint.
+/// Serves a run's live metrics to Prometheus at <c>/metrics</c>. It sends one response per connection, so it needs no
+/// web server. (.NET's HttpListener fails to start if a request arrives during startup.) Consecutive runs share the
+/// endpoint.
 /// </summary>
 internal sealed class MetricsEndpoint : IAsyncDisposable
 {
-    /// <summary>Of a request, bytes; a scraper's has some hundred.</summary>
+    /// <summary>In bytes. A scraper's request is a few hundred.</summary>
     private const int LongestRequest = 16 * 1024;
 
-    /// <summary>For a scraper to ask and to take its answer.</summary>
+    /// <summary>Time allowed for a scraper to send its request and read the response.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
@@ -33,8 +33,8 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         _serving = ServeAsync();
     }
 
-    /// <param name="place">A port of 127.0.0.1, or <c>address:port</c>, with <c>*</c> for every address.</param>
-    /// <exception cref="WorkloadInputException">Not such a place, or one that cannot be listened on.</exception>
+    /// <param name="place">A port on 127.0.0.1, or <c>address:port</c>, where <c>*</c> means all addresses.</param>
+    /// <exception cref="WorkloadInputException">The address is invalid or cannot be bound.</exception>
     public static MetricsEndpoint Listen(string place)
     {
         var colon = place.LastIndexOf(':');
@@ -47,7 +47,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             || host.Length == 0
             || host.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('.' or '-' or ':' or '[' or ']' or '*'))
         )
-            throw new WorkloadInputException($"port: '{place}' is not allowed; a port (1 to 65535) or ADDRESS:PORT is");
+            throw new WorkloadInputException($"port: '{place}' is invalid; use a port (1 to 65535) or ADDRESS:PORT");
 
         try
         {
@@ -57,11 +57,11 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            throw new WorkloadInputException($"port: {place} cannot be listened on: {e.Message}", e);
+            throw new WorkloadInputException($"port: cannot listen on {place}: {e.Message}", e);
         }
     }
 
-    /// <summary>From now on it is this run that is shown.</summary>
+    /// <summary>Switches the endpoint to this run.</summary>
     public void Show(Func<RunSnapshot> run) => Volatile.Write(ref _run, run);
 
     public async ValueTask DisposeAsync()
@@ -88,12 +88,12 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             }
             catch (SocketException)
             {
-                // A client that went away before it was let in, or no descriptor left for one.
+                // The client disconnected before it was accepted, or file descriptors ran out.
                 await Task.Delay(AcceptPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException)
             {
-                // The end.
+                // Shutting down.
             }
         }
 
@@ -117,12 +117,12 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
-                // It went away, took too long, or the run has ended.
+                // The client disconnected or timed out, or the run has ended.
             }
         }
     }
 
-    /// <summary>The words of the request's first line; null when it does not come to the end of its head.</summary>
+    /// <summary>Returns the words of the request line, or null if the header is incomplete.</summary>
     private static async Task<string[]?> ReadAsync(Socket socket, CancellationToken cancellation)
     {
         var buffer = new byte[LongestRequest];
@@ -148,7 +148,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
                 ? ("200 OK", Volatile.Read(ref _run) is Func<RunSnapshot> run ? RunExposition.Format(run()) : "")
                 : ("404 Not Found", "metrics are at /metrics\n"),
             [_, _, "HTTP/1.1" or "HTTP/1.0"] => ("405 Method Not Allowed", "GET and HEAD are allowed\n"),
-            _ => ("400 Bad Request", "this is no HTTP/1.1\n"),
+            _ => ("400 Bad Request", "not an HTTP/1.1 request\n"),
         };
         var head =
             $"HTTP/1.1 {status}\r\nContent-Type: {RunExposition.ContentType}\r\nContent-Length: {Encoding.UTF8.GetByteCount(text)}\r\nConnection: close\r\n\r\n";

@@ -5,7 +5,7 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running.Metrics;
 
-/// <summary>A run in Prometheus' text form, version 0.0.4 of the exposition format.</summary>
+/// <summary>Formats a run's metrics in version 0.0.4 of the Prometheus text exposition format.</summary>
 internal static class RunExposition
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -42,7 +42,7 @@ internal static class RunExposition
             text,
             "dcp_workload_operation_duration_seconds",
             "histogram",
-            "Latency of operations as clients see it, since the figures begin."
+            "Client-side latency of operations since measurement began."
         );
         foreach (var (operation, histogram) in run.Latencies)
             Histogram(
@@ -56,12 +56,12 @@ internal static class RunExposition
             text,
             "dcp_workload_operation_recent_seconds",
             "summary",
-            "The same, in the last ten seconds that are over."
+            "Client-side latency of operations in the last complete ten-second interval."
         );
         foreach (var row in run.LastPeriod)
             Summary(text, "dcp_workload_operation_recent_seconds", $"{common},operation=\"{Escape(row.Id)}\"", row);
 
-        Head(text, "dcp_workload_connect_duration_seconds", "histogram", "Time to open a connection, login included.");
+        Head(text, "dcp_workload_connect_duration_seconds", "histogram", "Time to open a connection, including login.");
         Histogram(text, "dcp_workload_connect_duration_seconds", common, run.Connect);
 
         Head(text, "dcp_workload_errors_total", "counter", "Errors by operation and SQLSTATE.");
@@ -76,12 +76,12 @@ internal static class RunExposition
         One(
             "dcp_workload_retries_total",
             "counter",
-            "Transactions run again because the database asked for it.",
+            "Transactions retried after a retryable error.",
             run.Retries
         );
-        One("dcp_workload_reconnects_total", "counter", "Connections lost and opened again.", run.Reconnects);
-        One("dcp_workload_connections", "gauge", "Connections that the run is to have.", run.Connections);
-        One("dcp_workload_connections_open", "gauge", "Connections that are open.", run.OpenConnections);
+        One("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", run.Reconnects);
+        One("dcp_workload_connections", "gauge", "Target number of connections.", run.Connections);
+        One("dcp_workload_connections_open", "gauge", "Open connections.", run.OpenConnections);
         return text.ToString();
 
         void One(string name, string type, string help, long value)

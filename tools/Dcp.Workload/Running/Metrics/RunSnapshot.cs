@@ -4,9 +4,9 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running.Metrics;
 
-/// <summary>Figures of a run at one moment.</summary>
-/// <param name="Latencies">By operation, since the figures begin; a copy.</param>
-/// <param name="LastPeriod">The last period that ended, by operation; empty before.</param>
+/// <summary>A snapshot of a run's metrics.</summary>
+/// <param name="Latencies">A copy of each operation's histogram since measurement began.</param>
+/// <param name="LastPeriod">The last complete period, by operation; empty until there is one.</param>
 internal sealed record RunSnapshot(
     string Workload,
     string Target,

@@ -1,17 +1,17 @@
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// Start times of a worker's cycles under a target rate, whether or not a client is free for them. They form a Poisson
-/// process, like the requests of many independent users, and so does the sum of several workers'. Thread-safe.
+/// Schedules a worker's cycles at a target rate, whether or not a client is free. The start times form a Poisson
+/// process, like requests from many independent users, and so do those of all workers combined. Thread-safe.
 /// </summary>
-/// <param name="rate">Cycles a second, of this worker.</param>
+/// <param name="rate">This worker's cycles per second.</param>
 internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random random)
 {
     private readonly Lock _gate = new();
     private DateTimeOffset _next = start + Interval(rate, random);
 
-    /// <summary>Takes the next cycle. Each is given to one client, in the order in which they are due.</summary>
-    /// <returns>The cycle's start time, which may be long ago.</returns>
+    /// <summary>Claims the next cycle. Each goes to one client, in scheduled order.</summary>
+    /// <returns>The scheduled start time, which may be far in the past.</returns>
     public DateTimeOffset Next()
     {
         lock (_gate)
@@ -23,8 +23,8 @@ internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random 
     }
 
     /// <summary>
-    /// Number of cycles that are due before <paramref name="end"/> and that no client has taken; all but the first are
-    /// estimated from the rate.
+    /// Number of unclaimed cycles scheduled before <paramref name="end"/>. All but the first are estimated from the
+    /// rate.
     /// </summary>
     public long NotTaken(DateTimeOffset end)
     {

@@ -2,7 +2,6 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>Starts workers.</summary>
 internal interface IWorkerLauncher
 {
     /// <exception cref="WorkloadFailedException">The worker could not be started.</exception>
@@ -10,16 +9,16 @@ internal interface IWorkerLauncher
 }
 
 /// <summary>
-/// The way to a worker: lines of JSON in both directions. Disposing ends the worker, at once if it has not ended yet.
+/// A channel to a worker, carrying JSON lines in both directions. Disposing it kills the worker if it is still running.
 /// </summary>
 internal interface IWorkerChannel : IAsyncDisposable
 {
-    /// <summary>To the worker: its settings, then commands. Its end tells the worker to end.</summary>
+    /// <summary>Carries settings and then commands to the worker. Closing it stops the worker.</summary>
     TextWriter Input { get; }
 
-    /// <summary>From the worker: reports, until it ends.</summary>
+    /// <summary>Carries the worker's reports until it exits.</summary>
     TextReader Output { get; }
 
-    /// <summary>Waits for the worker's end; null if it succeeded, otherwise a description of the failure.</summary>
+    /// <summary>Waits for the worker to exit. Returns null on success, or else a description of the failure.</summary>
     Task<string?> CompleteAsync();
 }

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>The way to a worker that is a process.</summary>
+/// <summary>A channel to a worker process.</summary>
 internal sealed class ProcessChannel : IWorkerChannel
 {
     private readonly Process _process;
@@ -26,7 +26,7 @@ internal sealed class ProcessChannel : IWorkerChannel
         var complaint = (await _complaint).Trim();
         return _process.ExitCode == 0
             ? null
-            : $"worker {_index} ended with exit code {_process.ExitCode}{(complaint.Length == 0 ? "" : ": " + complaint)}";
+            : $"worker {_index} exited with code {_process.ExitCode}{(complaint.Length == 0 ? "" : ": " + complaint)}";
     }
 
     public async ValueTask DisposeAsync()

@@ -4,15 +4,14 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>Starts workers as processes of this program, with its hidden verb.</summary>
+/// <summary>Starts workers by running this executable's hidden subcommand.</summary>
 internal sealed class ProcessLauncher : IWorkerLauncher
 {
-    /// <summary>The verb that runs a <see cref="WorkerProgram"/> over standard input and output.</summary>
+    /// <summary>The subcommand that runs a <see cref="WorkerProgram"/> on standard input and output.</summary>
     public const string Verb = "worker";
 
     /// <summary>
-    /// The words that start this program again: its own file or, where it is run by <c>dotnet</c>, that with the same
-    /// assembly.
+    /// The command that starts another instance: this executable, or <c>dotnet</c> and this assembly.
     /// </summary>
     public static IReadOnlyList<string> Program
     {
@@ -20,7 +19,7 @@ internal sealed class ProcessLauncher : IWorkerLauncher
         {
             var program = Environment.ProcessPath
                 ?? throw new WorkloadFailedException(
-                    "this program's own file is not known, so it cannot be started again"
+                    "could not find the dcp executable to start another instance"
                 );
             var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
             return isHost ? [program, Environment.GetCommandLineArgs()[0]] : [program];
@@ -37,13 +36,12 @@ internal sealed class ProcessLauncher : IWorkerLauncher
             RedirectStandardError = true,
         };
 
-        // Answers are handled by the thread that sees them come, not handed to another: a client's statement costs a
-        // half to a quarter of the processor time, which here is the database's too. A worker's clients never block a
-        // thread.
+        // Handling responses on the I/O thread cuts the CPU time per statement to between a half and a quarter, which
+        // leaves more for a local database. This is safe because a worker's clients never block a thread.
         info.Environment["DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS"] = "1";
 
-        // The quick build of ./dcp is compiled beforehand. To compile it again, and better, takes more processor time
-        // than it saves in runs of a few seconds. The native program does not look at this.
+        // The quick build of ./dcp is precompiled. In runs of a few seconds, optimizing it further costs more CPU time
+        // than it saves. The native executable ignores this variable.
         info.Environment["DOTNET_TieredCompilation"] = "0";
         try
         {

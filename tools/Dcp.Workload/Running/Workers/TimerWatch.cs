@@ -3,8 +3,8 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// Measures the delay of timers during a run. They are late if this process waits for a core. It then also reads the
-/// database's responses late, so part of every latency is caused by the measuring program itself.
+/// Measures how late timers fire during a run. Late timers mean that this process is waiting for a core. It then also
+/// reads responses late, so the load generator itself causes part of the measured latency.
 /// </summary>
 internal static class TimerWatch
 {

@@ -7,8 +7,8 @@ using Npgsql;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// Runs a transaction, again where the database asks for that, and times it from the first attempt to the last: what
-/// its user waits for. Used by one client.
+/// Runs a transaction with retries, and times it from the first attempt to the last, as a user would experience it.
+/// Used by one client.
 /// </summary>
 internal sealed class TransactionRunner(
     RetryPolicy policy,
@@ -19,12 +19,13 @@ internal sealed class TransactionRunner(
     TimeProvider time
 )
 {
-    /// <param name="isMeasured">The transaction is counted; false during the warm-up.</param>
-    /// <param name="lag">Delay of its cycle's start under a target rate. A user would have waited for this time too, so
-    /// it is part of the latency.</param>
-    /// <exception cref="WorkloadFailedException">The error is one that every other client will meet too.</exception>
-    /// <exception cref="OperationCanceledException">The run was abandoned while the next attempt had to
-    /// wait.</exception>
+    /// <param name="isMeasured">False during the warm-up.</param>
+    /// <param name="lag">
+    /// The cycle's schedule lag under a target rate. It counts toward latency, because a user would have waited for it
+    /// too.
+    /// </param>
+    /// <exception cref="WorkloadFailedException">The error is one that every client would hit.</exception>
+    /// <exception cref="OperationCanceledException">The run was abandoned during a retry delay.</exception>
     public async Task<TransactionOutcome> RunAsync(
         WorkloadTransaction transaction,
         WorkloadConnection connection,
@@ -83,7 +84,8 @@ internal sealed class TransactionRunner(
         var isEnding = false;
         try
         {
-            // Statements are not cancelled when a run ends: that would add a connection for each cancel to the load.
+            // Statements are not canceled at the end of a run, because each cancel request would add a connection to
+            // the load.
             if (!autocommit || transaction.IsExplicit)
                 open = await connection.Connection.BeginTransactionAsync(transaction.Isolation, CancellationToken.None);
             await run(connection, CancellationToken.None);
@@ -95,7 +97,7 @@ internal sealed class TransactionRunner(
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
             var error = DatabaseError.From(e);
-            // A COMMIT that has failed has rolled back.
+            // A failed COMMIT has already rolled back.
             return await RollBackAsync(isEnding ? null : open, connection) ?? error;
         }
         finally
@@ -106,7 +108,8 @@ internal sealed class TransactionRunner(
     }
 
     /// <summary>
-    /// Ends a failed transaction. A connection lost here hides the first error no longer than the next attempt would.
+    /// Rolls back a failed transaction. An error here, such as a lost connection, replaces the original one, as it
+    /// would on the next attempt.
     /// </summary>
     private static async Task<DatabaseError?> RollBackAsync(NpgsqlTransaction? open, WorkloadConnection connection)
     {
@@ -129,21 +132,20 @@ internal sealed class TransactionRunner(
         {
             PostgresErrorCodes.UndefinedTable => WorkloadRegistry.HintForMissingTable(workload),
             PostgresErrorCodes.InvalidSqlStatementName or PostgresErrorCodes.DuplicatePreparedStatement =>
-                "; prepared statements do not survive this pooler, --no-prepare leaves them out",
+                "; prepared statements do not work through this pooler; use --no-prepare",
             _ => "",
         };
         return $"{transaction.Name}: {error.Describe()}{hint}";
     }
 }
 
-/// <summary>Outcome of a transaction.</summary>
 internal enum TransactionOutcome
 {
     Done,
 
-    /// <summary>An error, which is counted; the connection is fit for the next one.</summary>
+    /// <summary>An error was counted, and the connection is still usable.</summary>
     Failed,
 
-    /// <summary>The connection is gone, which is counted.</summary>
+    /// <summary>The connection was lost, and the error was counted.</summary>
     Lost,
 }

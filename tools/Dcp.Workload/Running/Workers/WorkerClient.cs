@@ -6,11 +6,11 @@ using Dcp.Workload.Workloads;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// One client of a run: a connection at a time, and cycle after cycle on it. Used by one task at a time.
+/// One client of a run, which executes cycles on one connection at a time. Used by one task at a time.
 /// </summary>
 internal sealed class WorkerClient : IAsyncDisposable
 {
-    /// <summary>Between a lost or refused connection and the next attempt, half to one and a half times that.</summary>
+    /// <summary>The delay before reconnecting, with 50% jitter.</summary>
     private static readonly TimeSpan ReopenPause = TimeSpan.FromSeconds(1);
 
     private readonly WorkerContext _context;
@@ -24,13 +24,13 @@ internal sealed class WorkerClient : IAsyncDisposable
     private WorkloadConnection? _connection;
     private long _closeAfter;
 
-    /// <param name="number">Number of the connection in the whole run, from 0.</param>
+    /// <param name="number">The connection's zero-based number in the whole run.</param>
     public WorkerClient(WorkerContext context, int number)
     {
         _context = context;
         _number = number;
 
-        // The workload has numbers of its own: however often something is repeated here, it does the same work.
+        // The workload gets its own random stream, so that retries and reconnects do not change its work.
         _random = new Random(context.SeedOf(number, 1));
         _client = context.Run.CreateClient(number, new Random(context.SeedOf(number, 0)), context.Time);
         _transactions = new TransactionRunner(
@@ -47,8 +47,8 @@ internal sealed class WorkerClient : IAsyncDisposable
 
     private bool IsDone => _cyclesLeft == 0;
 
-    /// <summary>Opens the first connection, however often that takes.</summary>
-    /// <exception cref="OperationCanceledException">The run is to end.</exception>
+    /// <summary>Opens the first connection, retrying until it succeeds.</summary>
+    /// <exception cref="OperationCanceledException">The run was stopped.</exception>
     public async Task OpenAsync(CancellationToken stop)
     {
         while (!await TryOpenAsync(stop))
@@ -56,10 +56,10 @@ internal sealed class WorkerClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs until this client's cycles are done or <paramref name="stop"/> is asked for; a cycle under way is finished
-    /// first, with all attempts that its transactions need: without the slowest ones the figures would look too good.
+    /// Runs until this client's cycles are done or <paramref name="stop"/> is canceled. A cycle in progress finishes
+    /// first, including its retries, because dropping the slowest cycles would flatter the results.
     /// </summary>
-    /// <param name="abandon">Ends the waits between attempts too. Implies <paramref name="stop"/>.</param>
+    /// <param name="abandon">Also interrupts retry delays. Implies <paramref name="stop"/>.</param>
     public async Task RunAsync(CancellationToken stop, CancellationToken abandon)
     {
         try
@@ -70,7 +70,7 @@ internal sealed class WorkerClient : IAsyncDisposable
             {
                 if (wait > TimeSpan.Zero)
                 {
-                    // Timers count whole milliseconds, and may fire a little early.
+                    // Timers have millisecond resolution and may fire slightly early.
                     await Task.Delay(wait + TimeSpan.FromMilliseconds(1), _context.Time, stop);
                     continue;
                 }
@@ -83,7 +83,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The run ends while this client waits for its turn: nothing is under way.
+            // The run ended while this client was waiting, so nothing is in progress.
         }
         catch (WorkloadFailedException e)
         {
@@ -112,8 +112,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         return _connection is not null;
     }
 
-    /// <returns>True if the connection was lost; false if it reached its maximum age, or if the client or the run has
-    /// finished.</returns>
+    /// <returns>True if the connection was lost; false if its lifetime expired or the client or run finished.</returns>
     private async Task<bool> UseAsync(WorkloadConnection connection, CancellationToken stop, CancellationToken abandon)
     {
         try
@@ -139,7 +138,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         }
     }
 
-    /// <summary>A cycle in which a transaction failed is not timed as one: its latency would say nothing.</summary>
+    /// <summary>A cycle with a failed transaction is not timed, because its latency would be meaningless.</summary>
     private async Task<TransactionOutcome> CycleAsync(
         WorkloadConnection connection,
         CancellationToken stop,
@@ -169,7 +168,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         return cycle;
     }
 
-    /// <summary>A client's first cycle counts as such even in the warm-up, which is there to leave it out.</summary>
+    /// <summary>A client's first cycle is recorded separately, even during the warm-up.</summary>
     private void Record(TimeSpan latency, bool isMeasured)
     {
         if (isMeasured)
@@ -179,10 +178,10 @@ internal sealed class WorkerClient : IAsyncDisposable
         _hasAnswer = true;
     }
 
-    /// <summary>Waits until a cycle is due, where there is a rate.</summary>
+    /// <summary>Under a target rate, waits for the next cycle's scheduled start.</summary>
     /// <returns>
-    /// The timestamp from which its latency counts, whether it does, and how late it begins; null when none is due
-    /// before the rate changes.
+    /// The timestamp that latency is measured from, whether the cycle counts, and its schedule lag. Null if no cycle is
+    /// scheduled before the rate changes.
     /// </returns>
     private async ValueTask<(long Began, bool IsMeasured, TimeSpan Lag)?> BeginAsync(CancellationToken stop)
     {
@@ -198,7 +197,7 @@ internal sealed class WorkerClient : IAsyncDisposable
 
         var isMeasured = _context.IsMeasured(due);
 
-        // Timers count whole milliseconds: less than one is not waited for.
+        // Timers have millisecond resolution, so shorter waits are skipped.
         var left = due - _context.Time.GetUtcNow();
         if (left >= TimeSpan.FromMilliseconds(1))
             await Task.Delay(left, _context.Time, stop);

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// Reads the runner's commands to a worker, which follow its settings. The end of the input has the same effect as a
-/// stop command, so that no worker outlives its runner.
+/// Reads the commands that the runner sends after a worker's settings. EOF acts as a stop command, so that no worker
+/// outlives its runner.
 /// </summary>
 internal sealed class WorkerCommands : IDisposable
 {
@@ -17,20 +17,20 @@ internal sealed class WorkerCommands : IDisposable
 
     private WorkerCommands(TextReader input) => _input = input;
 
-    /// <summary>The clients may connect; cancelled when the run ends before that.</summary>
+    /// <summary>Completes when the clients may connect. Canceled if the run ends first.</summary>
     public Task Open => _open.Task;
 
-    /// <summary>When the cycles begin; cancelled when the run ends before they do.</summary>
+    /// <summary>The start time of the cycles. Canceled if the run ends first.</summary>
     public Task<DateTimeOffset> Start => _start.Task;
 
-    /// <summary>The run is to end.</summary>
+    /// <summary>Canceled when the run should stop.</summary>
     public CancellationToken Stop => _stop.Token;
 
     public static WorkerCommands Listen(TextReader input)
     {
         WorkerCommands commands = new(input);
 
-        // A thread of its own: reading standard input blocks. It ends with the input, at the latest with the process.
+        // Reading standard input blocks, so it gets its own thread, which lasts until EOF or process exit.
         _ = Task.Factory.StartNew(
             commands.Read,
             CancellationToken.None,
@@ -60,7 +60,7 @@ internal sealed class WorkerCommands : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The run was over first.
+            // The run has already ended.
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class WorkerCommands : IDisposable
         }
         catch (JsonException)
         {
-            // Not a runner's: as good as no runner.
+            // Treat invalid input as if the runner had gone away.
             return null;
         }
     }

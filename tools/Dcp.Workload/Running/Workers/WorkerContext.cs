@@ -4,7 +4,7 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>Data that the clients of a worker share. Thread-safe.</summary>
+/// <summary>State shared by a worker's clients. Thread-safe.</summary>
 internal sealed class WorkerContext(
     WorkerSettings settings,
     ConnectionFactory connections,
@@ -13,12 +13,12 @@ internal sealed class WorkerContext(
     TimeProvider time
 ) : IDisposable
 {
-    /// <summary>A run ends when for this long no connection could be opened and no transaction ended.</summary>
+    /// <summary>The run fails if no connection can be opened and no cycle completes for this long.</summary>
     private static readonly TimeSpan UnreachableLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The same limit before the run begins; shorter, because a refusal at that time is usually permanent, for instance
-    /// a limit on connections.
+    /// The timeout before the run starts. It is shorter because failures at that point, such as a connection limit, are
+    /// usually permanent.
     /// </summary>
     private static readonly TimeSpan RefusedLimit = TimeSpan.FromSeconds(10);
 
@@ -30,13 +30,13 @@ internal sealed class WorkerContext(
 
     public WorkerSettings Settings => settings;
 
-    /// <summary>When the figures begin: the start of the cycles, and the warm-up.</summary>
+    /// <summary>The start of measurement, which is the end of the warm-up.</summary>
     public DateTimeOffset MeasuredFrom { get; private set; } = DateTimeOffset.MaxValue;
 
-    /// <summary>When cycles are due, each until its end; none when each client goes as fast as it can.</summary>
+    /// <summary>The arrival schedule for each period with a target rate; empty if there is no rate.</summary>
     private IReadOnlyList<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> Rates { get; set; } = [];
 
-    /// <summary>When no cycle was to begin any more; null while they may, and when all had been done.</summary>
+    /// <summary>The time when new cycles were stopped; null while running, or if all cycles completed.</summary>
     public DateTimeOffset? EndedAt { get; private set; }
 
     public IWorkloadRun Run => run;
@@ -47,31 +47,29 @@ internal sealed class WorkerContext(
 
     public CancellationToken Failed => _failed.Token;
 
-    /// <summary>The reason why the run must end; null while it can continue.</summary>
+    /// <summary>The reason why the run failed; null if it has not.</summary>
     public string? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>A cycle that begins now is counted.</summary>
+    /// <summary>True if a cycle that starts now is counted.</summary>
     public bool IsMeasuring => IsMeasured(time.GetUtcNow());
 
-    /// <summary>A cycle that began or was due at this time is counted.</summary>
+    /// <summary>True if a cycle that started or was scheduled at this time is counted.</summary>
     public bool IsMeasured(DateTimeOffset began) => settings.WarmUp == TimeSpan.Zero || began >= MeasuredFrom;
 
-    /// <summary>Cycles that the client of this number does; null for no limit.</summary>
+    /// <summary>Number of cycles for the given client; null for no limit.</summary>
     public long? Quota(int number) =>
         settings.Iterations is long all
             ? (all / settings.Connections) + (number < all % settings.Connections ? 1 : 0)
             : null;
 
-    /// <summary>
-    /// Seed of a client's random numbers: the same in every run with this seed, regardless of the number of workers.
-    /// </summary>
-    /// <param name="stream">Tells several sources of one client apart.</param>
+    /// <summary>A client's random seed. It depends on the run's seed, but not on the number of workers.</summary>
+    /// <param name="stream">Distinguishes the random streams of one client.</param>
     public int SeedOf(int number, int stream) => unchecked((((settings.Seed * 397) ^ (number * 7919)) * 31) + stream);
 
-    /// <summary>When the client of this number starts, after the run's start.</summary>
+    /// <summary>The client's start time relative to the start of the run.</summary>
     public TimeSpan RampDelay(int number) => settings.Ramp * ((double)number / settings.Connections);
 
-    /// <summary>The cycles begin. Called before any client runs.</summary>
+    /// <summary>Marks the start of the cycles. Called before any client runs.</summary>
     public void Begin(DateTimeOffset start)
     {
         MeasuredFrom = start + settings.WarmUp;
@@ -80,7 +78,7 @@ internal sealed class WorkerContext(
         Succeeded();
     }
 
-    /// <summary>When cycles are due now, and until when; null when each client goes as fast as it can.</summary>
+    /// <summary>The current arrival schedule and its end; null if the rate is unlimited.</summary>
     public (ArrivalSchedule Arrivals, DateTimeOffset To)? ArrivalsAt(DateTimeOffset now)
     {
         foreach (var (from, to, arrivals) in Rates)
@@ -92,11 +90,11 @@ internal sealed class WorkerContext(
         return null;
     }
 
-    /// <summary>Number of cycles that were due before the end but that no client was free for.</summary>
+    /// <summary>Number of cycles that were scheduled before the end but never found a free client.</summary>
     public long NotBegun(DateTimeOffset end) =>
         Rates.Sum(rate => rate.Arrivals.NotTaken(rate.To < end ? rate.To : end));
 
-    /// <summary>Time until a client is part of the schedule: zero while it is, null if it will not be again.</summary>
+    /// <summary>Time until the schedule activates a client: zero while it is active, and null if it is done.</summary>
     public TimeSpan? WaitOf(int number)
     {
         if (settings.Schedule.Count == 0)
@@ -111,21 +109,21 @@ internal sealed class WorkerContext(
         return null;
     }
 
-    /// <summary>No cycle begins from now on.</summary>
+    /// <summary>Records the time after which no cycle starts.</summary>
     public void End(DateTimeOffset now) => EndedAt = now;
 
-    /// <summary>Something worked: the database is there.</summary>
+    /// <summary>Records a success, which shows that the database is reachable.</summary>
     public void Succeeded() => Volatile.Write(ref _lastSuccess, time.GetTimestamp());
 
-    /// <summary>Ends the run of this worker, and with it the whole. The first reason stands.</summary>
+    /// <summary>Fails this worker and with it the whole run. The first reason wins.</summary>
     public void Fail(string reason)
     {
         if (Interlocked.CompareExchange(ref _failure, reason, null) is null)
             _failed.Cancel();
     }
 
-    /// <summary>Opens a connection when it is its turn, and times that.</summary>
-    /// <returns>Null when it could not be opened, which is counted.</returns>
+    /// <summary>Waits for a turn to connect, then opens a connection and times it.</summary>
+    /// <returns>Null if the attempt failed, which is counted as an error.</returns>
     public async Task<WorkloadConnection?> TryOpenAsync(CancellationToken stop)
     {
         await _opening.WaitAsync(stop);
@@ -163,8 +161,8 @@ internal sealed class WorkerContext(
             return;
         Fail(
             _hasBegun
-                ? $"the database cannot be reached since {limit.TotalSeconds:0} s: {error.Describe()}"
-                : $"for {limit.TotalSeconds:0} s none could be opened: {error.Describe()}"
+                ? $"the database has been unreachable for {limit.TotalSeconds:0} s: {error.Describe()}"
+                : $"could not open a connection for {limit.TotalSeconds:0} s: {error.Describe()}"
         );
     }
 
@@ -172,7 +170,7 @@ internal sealed class WorkerContext(
         DateTimeOffset start
     )
     {
-        // Each worker has its share of the connections, and therefore of the cycles.
+        // A worker's share of the rate matches its share of the connections.
         var share = (double)settings.OwnConnections / settings.Connections;
         if (settings.Rate is double rate)
             yield return (start, DateTimeOffset.MaxValue, Make(rate, start, 2));

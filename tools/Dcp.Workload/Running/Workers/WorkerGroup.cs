@@ -5,13 +5,13 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>The workers of a run. Disposing ends those that have not ended.</summary>
+/// <summary>The workers of a run. Disposing the group kills any that are still running.</summary>
 internal sealed class WorkerGroup : IAsyncDisposable
 {
     private readonly List<IWorkerChannel> _channels = [];
 
-    /// <summary>Starts the workers and tells them their settings.</summary>
-    /// <exception cref="WorkloadFailedException">One could not be started.</exception>
+    /// <summary>Starts the workers and sends them their settings.</summary>
+    /// <exception cref="WorkloadFailedException">A worker could not be started.</exception>
     public void Start(IWorkerLauncher launcher, RunPlan plan)
     {
         for (var index = 0; index < plan.Workers; index++)
@@ -20,11 +20,11 @@ internal sealed class WorkerGroup : IAsyncDisposable
             Write(_channels[index], plan.SettingsFor(index), WorkerJson.Default.WorkerSettings);
     }
 
-    /// <summary>Waits until the workers have opened all connections, and adds up how long each took.</summary>
-    /// <exception cref="WorkloadFailedException">A worker ended instead, or cannot reach the database.</exception>
+    /// <summary>Waits until the workers have opened all connections, and aggregates the connect times.</summary>
+    /// <exception cref="WorkloadFailedException">A worker exited or cannot reach the database.</exception>
     public async Task WaitUntilOpenAsync(RunAggregate aggregate, CancellationToken cancellation)
     {
-        // A worker's first report says that it has reached the database.
+        // A worker's first report confirms that it has reached the database.
         await WaitForAllAsync(_ => true);
         Tell(new WorkerCommand(Open: true));
         await WaitForAllAsync(report => report.Opened);
@@ -37,7 +37,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the cycles and adds up the reports until all workers have ended.</summary>
+    /// <summary>Starts the cycles and aggregates the reports until all workers have exited.</summary>
     /// <returns>The reason why the run ended early; null if it did not.</returns>
     public async Task<string?> RunAsync(DateTimeOffset start, RunAggregate aggregate, CancellationToken cancellation)
     {
@@ -61,7 +61,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
             report = await ReadAsync(channel);
             aggregate.Add(index, report);
             if (report.Final)
-                throw new WorkloadFailedException(report.Failure ?? "a worker ended before its cycles began");
+                throw new WorkloadFailedException(report.Failure ?? "a worker exited before its first cycle");
         } while (!isAwaited(report));
     }
 
@@ -106,7 +106,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
         catch (IOException)
         {
-            // The worker ended before it read the last command; its reports are still valid.
+            // The worker exited before reading the last command. Its reports are still valid.
         }
     }
 
@@ -114,15 +114,15 @@ internal sealed class WorkerGroup : IAsyncDisposable
     {
         var line = await channel.Output.ReadLineAsync();
         if (line is null)
-            throw new WorkloadFailedException(await channel.CompleteAsync() ?? "a worker ended without a result");
+            throw new WorkloadFailedException(await channel.CompleteAsync() ?? "a worker exited without a result");
         try
         {
             return JsonSerializer.Deserialize(line, WorkerJson.Default.WorkerReport)
-                ?? throw new WorkloadFailedException("a worker reported nothing");
+                ?? throw new WorkloadFailedException("a worker sent an empty report");
         }
         catch (JsonException e)
         {
-            throw new WorkloadFailedException($"a worker said what is no report: {line}", e);
+            throw new WorkloadFailedException($"a worker sent an invalid report: {line}", e);
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
     {
         try
         {
-            // Locked: a failure and an interruption may want to end a worker at the same moment.
+            // A failure and an interrupt may try to stop a worker at the same time.
             lock (channel)
             {
                 channel.Input.WriteLine(JsonSerializer.Serialize(value, type));
@@ -139,7 +139,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // The worker has ended: its output says why.
+            // The worker has exited, and its output gives the reason.
         }
     }
 

@@ -8,24 +8,24 @@ using Dcp.Workload.Workloads;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// A worker process: reads its settings from <paramref name="input"/>, opens its share of the connections, runs their
-/// clients after the start command, and reports to <paramref name="output"/> each second. It ends with its clients, on
-/// a stop command, and at the end of its input, so that no worker outlives the runner.
+/// A worker process. It reads its settings from <paramref name="input"/>, opens its share of the connections, runs
+/// their clients after the start command, and reports to <paramref name="output"/> every second. It exits when its
+/// clients finish, on a stop command, or at EOF, so that no worker outlives the runner.
 /// </summary>
 internal sealed class WorkerProgram(TextReader input, TextWriter output, TimeProvider time)
 {
-    private const string Unfinished = "still under way when the time to finish was over; not counted";
+    private const string Unfinished = "still running when the grace period ended; not counted";
 
-    private const string NotBegun = "due by the rate but not begun when the run ended; not counted";
+    private const string NotBegun = "scheduled but not started before the run ended; not counted";
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    /// <exception cref="InvalidDataException">The input is not a runner's.</exception>
+    /// <exception cref="InvalidDataException">The input did not come from a runner.</exception>
     public async Task RunAsync()
     {
         var settings = await ReadSettingsAsync()
             ?? throw new InvalidDataException(
-                "this verb is started by 'dcp workload run' alone, which writes what to do to its standard input"
+                "this command is internal to 'dcp workload run', which sends its settings on standard input"
             );
         try
         {
@@ -85,7 +85,8 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(commands.Stop, context.Failed);
         try
         {
-            // Otherwise these clients could take the last connection, which another worker needs for its probe.
+            // Wait for all workers. Otherwise these clients could take the last connection, which another worker needs
+            // for its probe.
             await WriteAsync(context.Statistics.Take(WorkerReport.Before));
             await commands.Open;
             if (context.Settings.OpensFirst)
@@ -147,7 +148,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     }
 
     /// <summary>
-    /// Cycles that were due under a rate and that no client was free for are errors: they would have had the longest
+    /// Counts scheduled cycles that never found a free client as errors, because they would have had the highest
     /// latencies.
     /// </summary>
     private static void CountNotBegun(WorkerContext context)
@@ -156,7 +157,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             context.Statistics.Errors.Add(new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, count, NotBegun));
     }
 
-    /// <summary>Waits until the clients are done, or have had their time to finish after the run's end.</summary>
+    /// <summary>Waits until the clients finish or their grace period expires.</summary>
     private async Task WaitForEndAsync(
         Task all,
         WorkerSettings settings,
@@ -179,8 +180,8 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         await Task.WhenAny(task, cancelled.Task);
     }
 
-    /// <summary>Reports each second of the warm-up and the run.</summary>
-    /// <returns>The second in which the run ended, which is not reported yet.</returns>
+    /// <summary>Sends a report every second during the warm-up and the run.</summary>
+    /// <returns>The second in which the run ended, which has not been reported yet.</returns>
     private async Task<int> ReportUntilAsync(Task ended, WorkerContext context)
     {
         for (var second = -(int)Math.Ceiling(context.Settings.WarmUp / ReportInterval); ; second++)
@@ -211,7 +212,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"not what a runner writes: {e.Message}", e);
+            throw new InvalidDataException($"invalid worker settings: {e.Message}", e);
         }
     }
 

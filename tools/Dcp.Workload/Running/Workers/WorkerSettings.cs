@@ -1,12 +1,13 @@
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
-/// The first line to a worker: its part of a run. The URI has its password, which is why this comes over a pipe and not
-/// as arguments.
+/// The first line sent to a worker, describing its part of the run. It goes over a pipe instead of the command line,
+/// because the URI contains the password.
 /// </summary>
-/// <param name="Rate">Cycles a second over all workers; null for as many as there can be.</param>
-/// <param name="Index">Number of this worker, which has the connections whose number modulo <paramref name="Workers"/>
-/// equals it.</param>
+/// <param name="Rate">Cycles per second across all workers; null for unlimited.</param>
+/// <param name="Index">
+/// This worker's number. It owns the connections whose number modulo <paramref name="Workers"/> equals it.
+/// </param>
 internal sealed record WorkerSettings(
     int Index,
     int Workers,
@@ -34,11 +35,11 @@ internal sealed record WorkerSettings(
     public int OwnConnections => (Connections - Index + Workers - 1) / Workers;
 
     /// <summary>
-    /// All connections are opened before the first cycle. With a ramp or a schedule, each is opened when its client
-    /// begins.
+    /// True if all connections are opened before the first cycle. With a ramp or a schedule, each client connects when
+    /// it starts.
     /// </summary>
     public bool OpensFirst => Ramp == TimeSpan.Zero && Schedule.Count == 0;
 
-    /// <summary>All clients begin their first cycle at the same moment.</summary>
+    /// <summary>True if all clients start their first cycle together.</summary>
     public bool StartsAtOnce => OpensFirst && Rate is null;
 }

@@ -2,7 +2,7 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>Everything that the clients of a worker count. Thread-safe.</summary>
+/// <summary>Counters and histograms shared by a worker's clients. Thread-safe.</summary>
 internal sealed class WorkerStatistics
 {
     private readonly Dictionary<string, OperationRecorder> _operations;
@@ -27,7 +27,7 @@ internal sealed class WorkerStatistics
 
     public void Record(string operation, TimeSpan latency) => _operations[operation].Record(latency);
 
-    /// <summary>A cycle left the operation out, as its frequency says.</summary>
+    /// <summary>Records that a cycle skipped the operation.</summary>
     public void CountSkipped(string operation) => _operations[operation].Skip();
 
     public void CountRetry() => Interlocked.Increment(ref _retries);

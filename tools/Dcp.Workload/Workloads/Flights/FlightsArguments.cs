@@ -1,8 +1,6 @@
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>
-/// Names of the arguments, as they are in the workload that this one is modelled on, and of what that leaves out.
-/// </summary>
+/// <summary>Argument names. They match the workload that this one is modeled on, with some additions.</summary>
 internal static class FlightsArguments
 {
     public const string ScheduleFrequency = "schedule_freq";

@@ -3,13 +3,10 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>
-/// Data that generation, update and lookup choose from: the small tables, and the IDs of some frequently queried
-/// flights.
-/// </summary>
+/// <summary>The IDs that generate, update and lookup choose from: the small tables and a set of hot flights.</summary>
 internal sealed class FlightsCatalog
 {
-    /// <summary>Flights that updates and lookups are about: few enough to be hot, enough not to be one queue.</summary>
+    /// <summary>Few enough for the rows to be hot, but enough that updates do not serialize.</summary>
     private const int HotFlights = 10_000;
 
     private FlightsCatalog(Guid[] airlines, Guid[] airports, Guid[] planes, Guid[] flights)

@@ -2,7 +2,7 @@ using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>One client: a pause, then each transaction at its frequency.</summary>
+/// <summary>A client that pauses, then runs each transaction with its configured frequency.</summary>
 internal sealed class FlightsClient : IWorkloadClient
 {
     private readonly FlightsRun _run;
@@ -19,8 +19,8 @@ internal sealed class FlightsClient : IWorkloadClient
         _run = run;
         _random = random;
 
-        // The number of random values that a transaction draws depends on the data and on its retries. The mix of
-        // transactions must not, so it has its own source.
+        // A transaction consumes a varying number of random values, depending on the data and on retries. The
+        // transaction mix has its own generator so that it stays reproducible.
         _mix = new Random(random.Next());
         _time = time;
         _batchSize = run.Arguments.Int(FlightsArguments.BatchSize);
@@ -34,8 +34,7 @@ internal sealed class FlightsClient : IWorkloadClient
         ];
         if (run.Catalog is not null)
         {
-            // Those at no frequency are no part of the cycle at all, so that a run without them has the operations of
-            // one before them.
+            // Interactions with frequency 0 are removed from the cycle, so that they do not appear in the results.
             FlightsInteractions interactions = new(run.Catalog, run.Statements, random, time);
             steps.AddRange(
                 ((int Frequency, WorkloadTransaction Transaction)[])

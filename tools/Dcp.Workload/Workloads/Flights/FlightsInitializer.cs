@@ -3,7 +3,6 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>Makes the tables of flight schedules.</summary>
 internal sealed class FlightsInitializer(
     NpgsqlConnection connection,
     Dialect dialect,

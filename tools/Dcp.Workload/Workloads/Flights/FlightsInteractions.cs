@@ -3,8 +3,8 @@ using Dcp.Workload.Connections;
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>
-/// Actions of single users of the schedules: a planner publishes a flight, a control center changes one, a display or
-/// an application looks one up or lists those of a route. Used by one client.
+/// Individual user actions: a planner publishes a flight, a control center changes one, and a display or application
+/// looks one up or lists a route. Used by one client.
 /// </summary>
 internal sealed class FlightsInteractions(
     FlightsCatalog catalog,
@@ -15,7 +15,7 @@ internal sealed class FlightsInteractions(
 {
     private const string Terminals = "ABCDE";
 
-    /// <summary>A new flight in the next seven days with its status, seats and price, in one statement.</summary>
+    /// <summary>Inserts a flight in the next seven days, with its status, seats and price, in one statement.</summary>
     public async Task GenerateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.CommandAsync(statements.InsertFlight, cancellation);
@@ -37,7 +37,7 @@ internal sealed class FlightsInteractions(
     }
 
     /// <summary>
-    /// Reads a flight, changes its times, gate, plane or phase, and writes it back. In one explicit transaction.
+    /// Reads a flight, changes its times, gate, plane or phase, and writes it back, in one explicit transaction.
     /// </summary>
     public async Task UpdateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
@@ -69,14 +69,16 @@ internal sealed class FlightsInteractions(
         await update.ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>One flight by its id.</summary>
+    /// <summary>Reads one flight by ID.</summary>
     public async Task LookupAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.CommandAsync(statements.SelectFlight, cancellation);
         await command.Set(0, Pick(catalog.Flights)).ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>The flights of a route that leave in six hours of the coming day, by index.</summary>
+    /// <summary>
+    /// Uses an index to list a route's departures in a six-hour window that starts within the next day.
+    /// </summary>
     public async Task SearchAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.CommandAsync(statements.SelectRoute, cancellation);

@@ -4,12 +4,12 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>
-/// Fills the tables, a batch of rows a statement: the server makes the rows out of a list of ids. Flight number i, from
-/// 0, takes the i-th combination of airline, departure, arrival and plane, so that a million flights are all of them.
+/// Loads the tables in batches, with the server generating the rows from a list of IDs. Flight i gets the i-th
+/// combination of airline, departure airport, arrival airport and plane, so a million flights cover all combinations.
 /// </summary>
 internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect, FlightsReferenceData reference)
 {
-    // div() and an explicit length of types: the two dialects do not agree about / on integers.
+    // Uses div() and explicit integer widths, because the two dialects disagree about / on integers.
     private const string InsertFlights = """
         INSERT INTO flights (flight_id, airline_id, plane_id, departure_airport, arrival_airport, scheduled_departure, scheduled_arrival)
         SELECT
@@ -39,7 +39,7 @@ internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect
         SELECT u.id, round((50 + 450 * random())::DECIMAL, 2) FROM unnest($1::UUID[]) AS u (id)
         """;
 
-    /// <summary>Rows a statement: CockroachDB's transactions are to stay small.</summary>
+    /// <summary>Rows per statement. CockroachDB needs small transactions.</summary>
     private int BatchSize => dialect == Dialect.CockroachDb ? 5_000 : 50_000;
 
     public async Task LoadAsync(long flights, IProgress<string> progress, CancellationToken cancellation)

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>The small tables: 5 airlines, 20 airports, 500 planes of 10 models, with names of no real one.</summary>
+/// <summary>The small tables: 5 fictional airlines, 20 fictional airports, and 500 planes of 10 models.</summary>
 internal sealed class FlightsReferenceData
 {
     public const int AirlineCount = 5;

@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>Data that the clients of a process share: arguments, statements and facts about the data.</summary>
-/// <param name="rows">About how many flights there are.</param>
-/// <param name="catalog">Null when none of the interactions that need it is asked for.</param>
+/// <summary>State shared by a process's clients: arguments, statements and facts about the data.</summary>
+/// <param name="rows">The estimated number of flights.</param>
+/// <param name="catalog">Null if no enabled interaction needs it.</param>
 internal sealed class FlightsRun(
     WorkloadArguments arguments,
     long rows,

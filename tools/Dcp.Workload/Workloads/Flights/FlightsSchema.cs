@@ -3,15 +3,15 @@ using Dcp.Workload.Connections;
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>
-/// The tables. In PostgreSQL keys, references and indexes come after the data, which is several times faster; in
-/// CockroachDB a table is stored by its key, so all but the secondary index comes with the table.
+/// The flights schema. On PostgreSQL, keys and indexes are added after the load, which is several times faster.
+/// CockroachDB stores a table by its primary key, so only the secondary index is added afterward.
 /// </summary>
 internal static class FlightsSchema
 {
-    /// <summary>Begins the comment that marks a table as made by this workload.</summary>
+    /// <summary>Prefix of the comment that marks a table as this workload's.</summary>
     public const string Mark = "dcp workload flights";
 
-    /// <summary>From the one that all depend on to those that nothing depends on.</summary>
+    /// <summary>In dependency order, referenced tables first.</summary>
     public static IReadOnlyList<string> Tables { get; } =
     ["airlines", "airports", "planes", "flights", "flight_status", "seat_inventory", "flight_prices"];
 
@@ -50,15 +50,15 @@ internal static class FlightsSchema
         yield return $"CREATE TABLE flight_prices (flight_id UUID{flight}, price_usd DECIMAL NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
     }
 
-    /// <summary>Steps after loading the data, with their descriptions for the progress display.</summary>
+    /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
     public static IEnumerable<(string Step, string Sql)> Finish(Dialect dialect)
     {
         if (dialect == Dialect.PostgreSql)
         {
             foreach (var table in (string[])["flights", "flight_status", "seat_inventory", "flight_prices"])
-                yield return ($"key of {table}", $"ALTER TABLE {table} ADD PRIMARY KEY (flight_id)");
+                yield return ($"primary key on {table}", $"ALTER TABLE {table} ADD PRIMARY KEY (flight_id)");
             yield return (
-                "references of flights",
+                "foreign keys on flights",
                 """
                 ALTER TABLE flights
                     ADD FOREIGN KEY (airline_id) REFERENCES airlines,
@@ -69,13 +69,13 @@ internal static class FlightsSchema
             );
             foreach (var table in (string[])["flight_status", "seat_inventory", "flight_prices"])
                 yield return (
-                    $"references of {table}",
+                    $"foreign key on {table}",
                     $"ALTER TABLE {table} ADD FOREIGN KEY (flight_id) REFERENCES flights"
                 );
         }
 
         yield return (
-            "index of flights by route and departure",
+            "index on flights by route and departure",
             "CREATE INDEX flights_route ON flights (departure_airport, arrival_airport, scheduled_departure)"
         );
     }

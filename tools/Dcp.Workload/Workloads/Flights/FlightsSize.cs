@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>About how many flights there are, by the statistics of the server.</summary>
+/// <summary>Estimates the number of flights from the server's statistics.</summary>
 internal static class FlightsSize
 {
     private const string PostgreSqlEstimate = "SELECT reltuples::BIGINT FROM pg_class WHERE oid = 'flights'::REGCLASS";
@@ -12,7 +12,7 @@ internal static class FlightsSize
 
     private const string Count = "SELECT count(*) FROM flights";
 
-    /// <exception cref="PostgresException">There is no such table (42P01).</exception>
+    /// <exception cref="PostgresException">The table does not exist (42P01).</exception>
     public static async Task<long> EstimateAsync(
         NpgsqlConnection connection,
         Dialect dialect,
@@ -22,7 +22,7 @@ internal static class FlightsSize
         var estimate = dialect == Dialect.CockroachDb ? CockroachDbEstimate : PostgreSqlEstimate;
         var rows = await connection.AskAsync<long>(estimate, cancellation);
 
-        // No statistics were made yet: count.
+        // Count the rows if there are no statistics yet.
         return rows > 0 ? rows : await connection.AskAsync<long>(Count, cancellation);
     }
 }

@@ -3,7 +3,7 @@ using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>The statements of a run. Both dialects understand them, but for the follower read.</summary>
+/// <summary>The statements of a run. Except for the follower read, they are the same in both dialects.</summary>
 internal sealed class FlightsStatements
 {
     public FlightsStatements(Dialect dialect, bool autocommit)
@@ -14,8 +14,7 @@ internal sealed class FlightsStatements
 
         Isolation = WorkloadTransaction.DefaultIsolation(dialect);
 
-        // In whatever order the planner finds cheapest: the workload asks for some rows near an offset, not for certain
-        // ones.
+        // No ORDER BY, because the workload needs any rows near an offset, not specific ones.
         SelectFlights = new Statement(
             $"SELECT flight_id FROM flights{asOf} LIMIT $1 OFFSET $2",
             Statement.Long,
@@ -23,14 +22,14 @@ internal sealed class FlightsStatements
         );
     }
 
-    /// <summary>Of explicit transactions.</summary>
+    /// <summary>The isolation level of explicit transactions.</summary>
     public IsolationLevel Isolation { get; }
 
     public Statement SelectFlights { get; }
 
     /// <summary>
-    /// Each time on its own 5 to 60 minutes earlier or later. All of it FLOAT8: CockroachDB has no product of that and
-    /// DECIMAL.
+    /// Moves departure and arrival independently by 5 to 60 minutes in either direction. Everything is FLOAT8, because
+    /// CockroachDB cannot multiply FLOAT8 by DECIMAL.
     /// </summary>
     public Statement UpdateSchedule { get; } =
         new(
@@ -56,9 +55,7 @@ internal sealed class FlightsStatements
             Statement.Guids
         );
 
-    /// <summary>
-    /// The number of seats grows by 2.5 % on average each time: the limit keeps it an integer in runs of any length.
-    /// </summary>
+    /// <summary>Each update adds 2.5% to the seat count on average, so a cap prevents overflow in long runs.</summary>
     public Statement UpdateInventory { get; } =
         new(
             """

@@ -7,7 +7,7 @@ namespace Dcp.Workload.Workloads.Flights;
 /// </summary>
 internal sealed class FlightsVerifier(NpgsqlConnection connection)
 {
-    /// <summary>Upper limit of the inventory's growth; see <see cref="FlightsStatements.UpdateInventory"/>.</summary>
+    /// <summary>The cap in <see cref="FlightsStatements.UpdateInventory"/>.</summary>
     private const long MostSeats = 1_000_000_000;
 
     private static readonly string[] Statuses = ["on_time", "delayed", "cancelled"];
@@ -31,7 +31,7 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
                 cancellation
             );
             await queries.CheckAsync(
-                $"no row in {table} is without a flight",
+                $"every row in {table} belongs to a flight",
                 rows,
                 $"SELECT c.flight_id::TEXT FROM {table} AS c LEFT JOIN flights AS f ON f.flight_id = c.flight_id WHERE f.flight_id IS NULL",
                 cancellation
@@ -39,25 +39,25 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
         }
 
         await queries.CheckAsync(
-            $"every status is {string.Join(", ", Statuses)}",
+            $"every status is one of {string.Join(", ", Statuses)}",
             flights,
             NoneOf("flight_status", "status", Statuses),
             cancellation
         );
         await queries.CheckAsync(
-            $"every phase is {string.Join(", ", FlightPhase.All)}",
+            $"every phase is one of {string.Join(", ", FlightPhase.All)}",
             flights,
             NoneOf("flights", "phase", FlightPhase.All),
             cancellation
         );
         await queries.CheckAsync(
-            $"seats are 0 to {MostSeats:N0}",
+            $"seat counts are between 0 and {MostSeats:N0}",
             flights,
             $"SELECT flight_id::TEXT || ', ' || seats_available::TEXT FROM seat_inventory WHERE seats_available NOT BETWEEN 0 AND {MostSeats}",
             cancellation
         );
         await queries.CheckAsync(
-            "prices are more than 0",
+            "prices are greater than 0",
             flights,
             "SELECT flight_id::TEXT || ', ' || price_usd::TEXT FROM flight_prices WHERE price_usd <= 0",
             cancellation

@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>
-/// The life of airline flight schedules: many small updates of departure times, status, seats and prices, each after a
-/// read that finds the rows to change.
+/// Simulates airline flight schedules with many small updates of departure times, status, seats and prices. Each is
+/// preceded by a read that finds the rows to change.
 /// </summary>
 internal sealed class FlightsWorkload : IWorkload
 {
@@ -25,7 +25,7 @@ internal sealed class FlightsWorkload : IWorkload
             10,
             0,
             100,
-            "percent of cycles that move departures and arrivals"
+            "percent of cycles that reschedule flights"
         ),
         WorkloadArgument.Number(FlightsArguments.StatusFrequency, 90, 0, 100, "percent of cycles that set a status"),
         WorkloadArgument.Number(FlightsArguments.InventoryFrequency, 75, 0, 100, "percent of cycles that change seats"),
@@ -49,26 +49,26 @@ internal sealed class FlightsWorkload : IWorkload
             100,
             0,
             100,
-            "percent of cycles that read one flight by its id"
+            "percent of cycles that read one flight by ID"
         ),
         WorkloadArgument.Number(
             FlightsArguments.SearchFrequency,
             50,
             0,
             100,
-            "percent of cycles that list the flights of a route and six hours"
+            "percent of cycles that list a route's flights in a six-hour window"
         ),
-        WorkloadArgument.Number(FlightsArguments.BatchSize, 64, 1, 10_000, "rows that one transaction changes"),
+        WorkloadArgument.Number(FlightsArguments.BatchSize, 64, 1, 10_000, "rows updated per transaction"),
         WorkloadArgument.Number(
             FlightsArguments.Delay,
             100,
             0,
             3_600_000,
-            "pause at the start of a cycle, ms, 25 % more or less"
+            "think time before each cycle in ms, with 25% jitter"
         ),
         WorkloadArgument.Flag(
             WorkloadArgument.TransactionPooling,
-            "through a pooler that gives a server to each transaction: no prepared statements"
+            "disable prepared statements, for a pooler in transaction mode"
         ),
     ];
 
@@ -79,7 +79,7 @@ internal sealed class FlightsWorkload : IWorkload
             DefaultFlights,
             1,
             100_000_000,
-            "rows in flights, and in each of its three companions"
+            "rows in flights and in each of its three related tables"
         ),
         TableInitializer.Fresh,
     ];
@@ -89,7 +89,7 @@ internal sealed class FlightsWorkload : IWorkload
     public IReadOnlyList<string> Operations { get; } =
     ["schedule", "status", "inventory", "price", "generate", "update", "lookup", "search"];
 
-    /// <summary>Operations that are there only if their frequency, an argument, is more than 0.</summary>
+    /// <summary>Operations that are omitted if their frequency argument is 0.</summary>
     public static IReadOnlyDictionary<string, string> Interactions { get; } =
         new Dictionary<string, string>
         {
@@ -127,7 +127,7 @@ internal sealed class FlightsWorkload : IWorkload
         var catalog = needsCatalog ? await FlightsCatalog.ReadAsync(connection, cancellation) : null;
         return rows > 0
             ? new FlightsRun(arguments, rows, new FlightsStatements(dialect, autocommit), catalog)
-            : throw new WorkloadFailedException($"table flights is empty; 'dcp workload init {Name}' fills it");
+            : throw new WorkloadFailedException($"table flights is empty; run 'dcp workload init {Name}' to load it");
     }
 
     public Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>Whole numbers from one bound to another, both included, drawn as pgbench draws them.</summary>
+/// <summary>Random integers between inclusive bounds, with the same distributions as pgbench.</summary>
 internal static class Distributions
 {
     private const double LeastGaussian = 2;
@@ -13,27 +13,27 @@ internal static class Distributions
         return random.NextInt64(from, to + 1);
     }
 
-    /// <param name="parameter">Rate of the decrease from <paramref name="from"/> on; more than 0.</param>
+    /// <param name="parameter">The rate of decay away from <paramref name="from"/>; greater than 0.</param>
     public static long Exponential(Random random, long from, long to, double parameter)
     {
         Check(from, to);
         if (!(parameter > 0))
-            throw new ScriptException($"random_exponential needs a parameter of more than 0, not {parameter}");
+            throw new ScriptException($"random_exponential parameter must be greater than 0, got {parameter}");
         var cut = Math.Exp(-parameter);
         var uniform = 1 - random.NextDouble();
         return Scale(from, to, -Math.Log(cut + ((1 - cut) * uniform)) / parameter);
     }
 
-    /// <param name="parameter">Standard deviations from the middle to a bound.</param>
+    /// <param name="parameter">Number of standard deviations from the mean to either bound.</param>
     public static long Gaussian(Random random, long from, long to, double parameter)
     {
         Check(from, to);
         if (!(parameter >= LeastGaussian))
             throw new ScriptException(
-                $"random_gaussian needs a parameter of at least {LeastGaussian}, not {parameter}"
+                $"random_gaussian parameter must be at least {LeastGaussian}, got {parameter}"
             );
 
-        // Box and Muller; what lies outside of the bounds is drawn again, at most one of 20 times.
+        // Box-Muller transform. Out-of-range values, at most 1 in 20, are redrawn.
         double deviation;
         do
         {
@@ -43,14 +43,14 @@ internal static class Distributions
         return Scale(from, to, (deviation + parameter) / (2 * parameter));
     }
 
-    /// <param name="parameter">Skew towards the first numbers.</param>
+    /// <param name="parameter">The skew toward the lowest values.</param>
     public static long Zipfian(Random random, long from, long to, double parameter)
     {
         Check(from, to);
         if (!(parameter is >= LeastZipfian and <= MostZipfian))
         {
             throw new ScriptException(
-                $"random_zipfian needs a parameter from {LeastZipfian} to {MostZipfian}, not {parameter}"
+                $"random_zipfian parameter must be between {LeastZipfian} and {MostZipfian}, got {parameter}"
             );
         }
 
@@ -59,7 +59,7 @@ internal static class Distributions
     }
 
     /// <summary>
-    /// Rejection after Devroye, "Non-Uniform Random Variate Generation", page 551, as pgbench does it.
+    /// The rejection method from Devroye, "Non-Uniform Random Variate Generation", page 551, as in pgbench.
     /// </summary>
     private static long DrawZipfian(Random random, long count, double parameter)
     {
@@ -82,9 +82,9 @@ internal static class Distributions
     {
         if (from > to)
             throw new ScriptException(
-                $"a random number from {from} to {to} is none: the first has to be the smaller one"
+                $"random range {from} to {to} is empty: the lower bound must come first"
             );
         if (to == long.MaxValue || to - (double)from >= long.MaxValue)
-            throw new ScriptException($"a random number from {from} to {to} is of too large a range");
+            throw new ScriptException($"random range {from} to {to} is too large");
     }
 }

@@ -1,10 +1,11 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>The right side of a <c>\set</c>, or a condition. Immutable, so that all clients share it.</summary>
+/// <summary>The right side of a <c>\set</c>, or a condition. Immutable, so that all clients can share it.</summary>
 internal abstract record Expression
 {
-    /// <exception cref="ScriptException">The expression has no value: a division by zero, an overflow, a variable that
-    /// is not set.</exception>
+    /// <exception cref="ScriptException">
+    /// Evaluation failed, for example by division by zero, overflow or an undefined variable.
+    /// </exception>
     public abstract ScriptValue Evaluate(ScriptContext context);
 
     internal sealed record Constant(ScriptValue Value) : Expression
@@ -17,7 +18,7 @@ internal abstract record Expression
         public override ScriptValue Evaluate(ScriptContext context) => context.Get(Name);
     }
 
-    /// <summary>Of NULL a function knows nothing.</summary>
+    /// <summary>A function call. The result is NULL if any argument is.</summary>
     internal sealed record Call(ScriptFunction Function, IReadOnlyList<Expression> Arguments) : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
@@ -35,7 +36,7 @@ internal abstract record Expression
             Operator.Apply(Left.Evaluate(context), Right.Evaluate(context));
     }
 
-    /// <summary>AND and OR: the right side is looked at only if the left one does not decide.</summary>
+    /// <summary>AND and OR, with short-circuit evaluation.</summary>
     /// <param name="Deciding">The left value that decides the result: true for OR, false for AND.</param>
     internal sealed record Logic(bool Deciding, Expression Left, Expression Right) : Expression
     {
@@ -70,7 +71,7 @@ internal abstract record Expression
         }
     }
 
-    /// <param name="Otherwise">NULL where there is no ELSE.</param>
+    /// <param name="Otherwise">NULL if there is no ELSE.</param>
     internal sealed record Case(IReadOnlyList<(Expression When, Expression Then)> Branches, Expression Otherwise)
         : Expression
     {

@@ -3,13 +3,15 @@ using System.Globalization;
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// Reads an expression: constants, :variables, operators, CASE, parentheses and functions, with pgbench's precedences.
+/// Parses an expression of constants, :variables, operators, CASE, parentheses and functions, with pgbench's operator
+/// precedence.
 /// </summary>
 internal sealed class ExpressionParser
 {
     private const int MostDepth = 100;
     private const string Allowed =
-        "numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, & | # ~ << >>, AND, OR, NOT, IS, CASE, parentheses and functions are";
+        "use numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, & | # ~ << >>, "
+        + "AND, OR, NOT, IS, CASE, parentheses and functions";
 
     private readonly string _text;
     private readonly List<string> _variables = [];
@@ -18,8 +20,8 @@ internal sealed class ExpressionParser
 
     private ExpressionParser(string text) => _text = text;
 
-    /// <exception cref="ScriptException">Not an expression.</exception>
-    /// <returns>The expression, and the variables in it.</returns>
+    /// <exception cref="ScriptException">The syntax is invalid.</exception>
+    /// <returns>The expression and the variables that it uses.</returns>
     public static (Expression Expression, IReadOnlyList<string> Variables) Parse(string text)
     {
         ExpressionParser parser = new(text);
@@ -27,11 +29,11 @@ internal sealed class ExpressionParser
         return parser.Peek() == '\0' ? (expression, parser._variables) : throw parser.Unexpected();
     }
 
-    /// <summary>Reads operators that bind at least as closely as <paramref name="least"/>.</summary>
+    /// <summary>Parses operators whose precedence is at least <paramref name="least"/>.</summary>
     private Expression Read(int least)
     {
         if (++_depth > MostDepth)
-            throw new ScriptException($"more than {MostDepth} parentheses or signs are in each other");
+            throw new ScriptException($"expression is nested more than {MostDepth} levels deep");
         var left = ReadOperand(least);
         while (ReadRest(left, least) is { } longer)
             left = longer;
@@ -39,7 +41,7 @@ internal sealed class ExpressionParser
         return left;
     }
 
-    /// <summary>Continues behind an operand; null when no operator follows that belongs here.</summary>
+    /// <summary>Continues after an operand. Returns null if no operator of sufficient precedence follows.</summary>
     private Expression? ReadRest(Expression left, int least)
     {
         if (least <= ScriptOperator.Or && SkipWord("or"))
@@ -139,7 +141,7 @@ internal sealed class ExpressionParser
         }
 
         if (branches.Count == 0)
-            throw new ScriptException("CASE needs a WHEN condition THEN value");
+            throw new ScriptException("CASE requires at least one WHEN condition THEN value");
         var otherwise = SkipWord("else") ? Read(ScriptOperator.Or) : new Expression.Constant(default);
         ExpectWord("end");
         return new Expression.Case(branches, otherwise);
@@ -190,7 +192,7 @@ internal sealed class ExpressionParser
             return new Expression.Constant(new ScriptValue(integer));
         var isWhole = _text.AsSpan(start, _at - start).IndexOfAnyExceptInRange('0', '9') < 0;
         if (isWhole)
-            throw new ScriptException($"{number} does not fit a whole number of 64 bits");
+            throw new ScriptException($"{number} is out of range for a 64-bit integer");
         return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             ? new Expression.Constant(new ScriptValue(value))
             : throw new ScriptException($"'{number}' is not a number");
@@ -203,7 +205,7 @@ internal sealed class ExpressionParser
         return char.IsAsciiDigit(c) || c is '.' or 'e' or 'E' || (c is '+' or '-' && followsExponent);
     }
 
-    /// <summary>The next character that is no space, which is not taken; 0 at the end.</summary>
+    /// <summary>Skips whitespace and returns the next character without consuming it; 0 at the end.</summary>
     private char Peek()
     {
         while (_at < _text.Length && char.IsWhiteSpace(_text[_at]))
@@ -211,7 +213,7 @@ internal sealed class ExpressionParser
         return _at < _text.Length ? _text[_at] : '\0';
     }
 
-    /// <summary>Takes a word, in capitals or not, if it is the next one.</summary>
+    /// <summary>Consumes the given word, ignoring case, if it comes next.</summary>
     private bool SkipWord(string word)
     {
         Peek();
@@ -237,7 +239,7 @@ internal sealed class ExpressionParser
     private ScriptException Unexpected() =>
         new(
             _at >= _text.Length
-                ? $"the expression '{_text.Trim()}' lacks its end"
+                ? $"unexpected end of expression '{_text.Trim()}'"
                 : $"'{_text[_at..].Trim()}' is not allowed in an expression; {Allowed}"
         );
 }

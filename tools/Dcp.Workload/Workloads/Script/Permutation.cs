@@ -3,9 +3,9 @@ using System.Numerics;
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// The whole numbers below a size in another order, which a seed decides: what pgbench's <c>permute</c> promises. Two
-/// halves of a number's bits are mixed with each other's hash (Feistel), which can be undone and so gives no number
-/// twice; what falls outside of the size goes round again.
+/// A seeded permutation of the integers below a size, with the same guarantees as pgbench's <c>permute</c>. It uses a
+/// Feistel network, which is invertible and so never repeats a value. Results outside the range are permuted again
+/// (cycle walking).
 /// </summary>
 internal static class Permutation
 {
@@ -14,7 +14,7 @@ internal static class Permutation
     public static long Of(long value, long size, long seed)
     {
         if (size <= 0)
-            throw new ScriptException($"permute needs a size of more than 0, not {size}");
+            throw new ScriptException($"permute size must be greater than 0, got {size}");
         var half = (65 - BitOperations.LeadingZeroCount((ulong)(size - 1))) / 2;
         var mask = (1L << half) - 1;
         var place = value % size;

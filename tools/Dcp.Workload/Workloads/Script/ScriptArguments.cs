@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>Names of arguments and variables that every script has.</summary>
+/// <summary>Names of the built-in script arguments and variables.</summary>
 internal static class ScriptArguments
 {
     public const string Scale = "scale";
@@ -9,6 +9,6 @@ internal static class ScriptArguments
     /// <summary>Default seed of the hash functions.</summary>
     public const string DefaultSeed = "default_seed";
 
-    /// <summary>A variable only: which of the run's clients this is, from 0.</summary>
+    /// <summary>The client's zero-based number. This is a variable, not an argument.</summary>
     public const string ClientId = "client_id";
 }

@@ -3,27 +3,26 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>One of the possible contents of a cycle: scripts that run in order, chosen with a weight.</summary>
+/// <summary>A weighted alternative for a cycle, made of scripts that run in order.</summary>
 internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
 {
     private const int MostWeight = 1_000_000;
     private const string Extension = ".sql";
 
-    /// <summary>Optional files in the scripts' directory: one creates their data, the other checks it.</summary>
+    /// <summary>An optional file in the scripts' directory that creates their data; verify.sql checks it.</summary>
     public const string InitName = "init.sql";
     public const string VerifyName = "verify.sql";
 
     /// <summary>
-    /// The workload's name refers to files: <c>FILE.sql</c>, several in order as in <c>a.sql+b.sql</c>, several to
-    /// choose from as in <c>a.sql@3,b.sql@1</c>, or a directory of them.
+    /// Returns true if a workload name refers to scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
+    /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory.
     /// </summary>
     public static bool IsOne(string name) =>
         Directory.Exists(name)
         || name.Split(',', '+')
             .Any(part => CutWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
 
-    /// <exception cref="WorkloadInputException">A file cannot be read, or is no script; the message has its
-    /// line.</exception>
+    /// <exception cref="WorkloadInputException">A file is unreadable or has a syntax error.</exception>
     public static IReadOnlyList<ScriptChoice> Read(string list)
     {
         ScriptChoice[] choices = Directory.Exists(list)
@@ -35,11 +34,11 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
             .FirstOrDefault(same => same.Count() > 1 || same.Key.StartsWith("__", StringComparison.Ordinal));
         if (taken is not null)
             throw new WorkloadInputException(
-                $"{taken.Last().Path}: the name '{taken.Key}' is taken already; transactions are called as their files"
+                $"{taken.Last().Path}: the name '{taken.Key}' is already taken; transactions are named after their files"
             );
         return choices.Any(choice => choice.Weight > 0)
             ? choices
-            : throw new WorkloadInputException("at least one script has to have a weight of more than 0");
+            : throw new WorkloadInputException("at least one script must have a weight greater than 0");
     }
 
     private static ScriptChoice ReadOne(string part)
@@ -48,7 +47,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         return new ScriptChoice(ReadWeight(paths, weight), [.. paths.Split('+').Select(ScriptFile.Read)]);
     }
 
-    /// <summary>Those of a directory, in the order of their names.</summary>
+    /// <summary>The scripts in a directory, sorted by name.</summary>
     private static string[] FilesOf(string directory)
     {
         string[] files =
@@ -64,7 +63,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         return files.Length > 0
             ? files
             : throw new WorkloadInputException(
-                $"{directory}: there is no script in this directory; files that end in .sql are, but {InitName} and {VerifyName}"
+                $"{directory}: no scripts found; expected .sql files other than {InitName} and {VerifyName}"
             );
     }
 
@@ -81,6 +80,6 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         return
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight) && weight <= MostWeight
             ? weight
-            : throw new WorkloadInputException($"{path}@{text}: the weight has to be 0 to {MostWeight}");
+            : throw new WorkloadInputException($"{path}@{text}: the weight must be between 0 and {MostWeight}");
     }
 }

@@ -1,6 +1,8 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>One client: each cycle is one choice of scripts, by weight, which share their variables.</summary>
+/// <summary>
+/// A client that picks a weighted choice of scripts for each cycle. The scripts of a cycle share variables.
+/// </summary>
 internal sealed class ScriptClient(
     IReadOnlyList<ScriptChoice> choices,
     IReadOnlyDictionary<string, ScriptValue> variables,
@@ -23,7 +25,7 @@ internal sealed class ScriptClient(
                 return new ValueTask<IReadOnlyList<WorkloadTransaction>>(Begin(choice.Files));
         }
 
-        throw new InvalidOperationException("The weights are no sum of themselves.");
+        throw new InvalidOperationException("The random draw exceeds the total weight.");
     }
 
     private WorkloadTransaction[] Begin(IReadOnlyList<ScriptFile> files)
@@ -39,12 +41,12 @@ internal sealed class ScriptClient(
                         file.Name,
                         async (connection, cancellation) =>
                         {
-                            // A retry begins with the same variables as the first attempt.
+                            // A retry starts with the same variables as the first attempt.
                             var own = cycle.Copy();
                             await _executor.RunAsync(file, own, connection, cancellation);
                             cycle.Adopt(own);
                         },
-                        // A partly committed script must not be retried from its beginning.
+                        // A partly committed script must not be retried from the start.
                         Retries: autocommit && !file.IsOneTransaction ? 0 : null,
                         NeedsLast: index > 0
                     )

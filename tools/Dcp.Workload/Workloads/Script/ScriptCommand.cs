@@ -2,14 +2,14 @@ using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>A step of a script. Immutable, so that all clients share it.</summary>
-/// <param name="Line">Line number in the script, from 1.</param>
+/// <summary>One command of a script. Immutable, so that all clients can share it.</summary>
+/// <param name="Line">The line number, starting at 1.</param>
 internal abstract record ScriptCommand(int Line)
 {
-    /// <summary>Variables that must be set before.</summary>
+    /// <summary>Variables that must already be set.</summary>
     public abstract IEnumerable<string> Uses { get; }
 
-    /// <summary>This command and all within it.</summary>
+    /// <summary>This command and all nested ones.</summary>
     public virtual IEnumerable<ScriptCommand> WithInner() => [this];
 
     internal sealed record Set(int Line, string Name, Expression Expression, IReadOnlyList<string> Variables)
@@ -18,17 +18,20 @@ internal abstract record ScriptCommand(int Line)
         public override IEnumerable<string> Uses => Variables;
     }
 
-    /// <param name="Variable">Says how long, if <paramref name="Amount"/> does not.</param>
+    /// <param name="Variable">Holds the duration if <paramref name="Amount"/> is null.</param>
     internal sealed record Sleep(int Line, double? Amount, string? Variable, TimeSpan Unit) : ScriptCommand(Line)
     {
         public override IEnumerable<string> Uses => Variable is null ? [] : [Variable];
     }
 
     /// <param name="Variables">Variables for the statement's parameters, in order.</param>
-    /// <param name="Prefix">Not null when the columns of its only row become variables; begins their names.</param>
+    /// <param name="Prefix">
+    /// Prefix of the variables that receive the result's columns; null to discard the result.
+    /// </param>
     /// <param name="Boundary">Effect on the transaction.</param>
-    /// <param name="TakesAnyRows">Accept any number of rows: the last one sets the variables, and no row leaves them
-    /// unset.</param>
+    /// <param name="TakesAnyRows">
+    /// Accepts any number of rows. The last row sets the variables; with no rows they stay unset.
+    /// </param>
     internal sealed record Sql(
         int Line,
         Statement Statement,
@@ -41,13 +44,13 @@ internal abstract record ScriptCommand(int Line)
         public override IEnumerable<string> Uses => Variables;
     }
 
-    /// <summary>In a pipeline: what stands before it is a transaction of its own.</summary>
+    /// <summary>A sync point in a pipeline, which ends the implicit transaction before it.</summary>
     internal sealed record Sync(int Line) : ScriptCommand(Line)
     {
         public override IEnumerable<string> Uses => [];
     }
 
-    /// <param name="Branches">The first whose condition holds is run. The last one's always does.</param>
+    /// <param name="Branches">The first branch whose condition is true runs. The last condition is always true.</param>
     internal sealed record If(int Line, IReadOnlyList<Branch> Branches) : ScriptCommand(Line)
     {
         public override IEnumerable<string> Uses => Branches.SelectMany(branch => branch.Variables);
@@ -56,10 +59,10 @@ internal abstract record ScriptCommand(int Line)
             [this, .. Branches.SelectMany(branch => branch.Commands).SelectMany(command => command.WithInner())];
     }
 
-    /// <summary>SQL commands that are sent together, and what sets variables between them.</summary>
+    /// <summary>SQL commands that are sent together, and the variable assignments between them.</summary>
     internal sealed record Pipeline(int Line, IReadOnlyList<ScriptCommand> Commands) : ScriptCommand(Line)
     {
-        /// <summary>Of its SQL commands, in order.</summary>
+        /// <summary>The statements of the pipeline's SQL commands, in order.</summary>
         public IReadOnlyList<Statement> Statements { get; } = [.. Commands.OfType<Sql>().Select(sql => sql.Statement)];
 
         public override IEnumerable<string> Uses => [];

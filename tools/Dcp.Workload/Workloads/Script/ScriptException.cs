@@ -1,4 +1,4 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>An error in a script, without its position, which the caller adds.</summary>
+/// <summary>An error in a script. The caller adds the location.</summary>
 internal sealed class ScriptException(string message, Exception? inner = null) : Exception(message, inner);

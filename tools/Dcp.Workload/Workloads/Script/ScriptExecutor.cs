@@ -6,8 +6,9 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>Runs a script's commands on a connection.</summary>
 internal sealed class ScriptExecutor(TimeProvider time)
 {
-    /// <exception cref="WorkloadFailedException">A command cannot be done with the values that it met; the message has
-    /// its line.</exception>
+    /// <exception cref="WorkloadFailedException">
+    /// A command failed to evaluate. The message includes the line number.
+    /// </exception>
     public async Task RunAsync(
         ScriptFile file,
         ScriptContext context,
@@ -70,9 +71,9 @@ internal sealed class ScriptExecutor(TimeProvider time)
             case ScriptCommand.Sleep sleep:
                 var amount = sleep.Amount ?? context.Get(sleep.Variable!).ToDouble();
                 if (sleep.Unit.TotalDays * amount is not (>= 0 and <= 1))
-                    throw new ScriptException($"{amount} is no time to sleep; 0 to a day is");
+                    throw new ScriptException($"invalid sleep time {amount}; it must be between 0 and one day");
 
-                // Timers count milliseconds: a shorter sleep is one of them.
+                // Timers have millisecond resolution, so round up.
                 var milliseconds = Math.Ceiling((sleep.Unit * amount).TotalMilliseconds);
                 await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), time, cancellation);
                 break;
@@ -85,7 +86,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
                 await RunPipelineAsync(pipeline, context, connection, cancellation);
                 break;
             default:
-                throw new InvalidOperationException($"{command.GetType().Name} is no command that can be run.");
+                throw new InvalidOperationException($"Unsupported command type {command.GetType().Name}.");
         }
     }
 
@@ -144,14 +145,13 @@ internal sealed class ScriptExecutor(TimeProvider time)
                 columns[reader.GetName(i)] = reader.IsDBNull(i) ? null : reader.GetString(i);
 
         if (rows != 1 && !sql.TakesAnyRows)
-            throw new ScriptException($"\\gset needs exactly one row, not {rows}; \\aset takes any number");
+            throw new ScriptException($"\\gset expected one row, got {rows}; \\aset accepts any number");
         foreach (var (name, value) in columns)
             context.Set(sql.Prefix + name, new ScriptValue(value));
     }
 
     /// <summary>
-    /// Rolls back. Ignores the loss of the connection, which its next use will report; the first error is the important
-    /// one.
+    /// Ignores a lost connection, which its next use will report, so that the original error is not masked.
     /// </summary>
     private static async Task RollBackAsync(WorkloadConnection connection)
     {
@@ -161,7 +161,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
         }
         catch (Exception e) when (DatabaseError.IsExpected(e) || e is InvalidOperationException)
         {
-            // The connection is gone, and with it the transaction.
+            // The connection is gone, and so is the transaction.
         }
     }
 }

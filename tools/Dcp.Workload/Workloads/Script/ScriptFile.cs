@@ -2,7 +2,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>A script that was read: a transaction of the workload.</summary>
+/// <summary>A parsed script, which is one transaction of the workload.</summary>
 internal sealed class ScriptFile
 {
     private const int MostLength = 1_000_000;
@@ -20,7 +20,7 @@ internal sealed class ScriptFile
 
     public string Path { get; }
 
-    /// <summary>Of the transaction: the file's, without directory and ending.</summary>
+    /// <summary>The transaction's name: the file name without directory or extension.</summary>
     public string Name { get; }
 
     public IReadOnlyList<ScriptCommand> Commands { get; }
@@ -32,25 +32,22 @@ internal sealed class ScriptFile
             .Any(s => s.Boundary != TransactionBoundary.None);
 
     /// <summary>
-    /// The whole script is one transaction, so it can be retried from its beginning: it is a single statement, or
-    /// everything is between BEGIN and its end.
+    /// True if the script is a single statement or a single transaction block, so that it can be retried from the
+    /// start.
     /// </summary>
     public bool IsOneTransaction => Count(Commands, isInside: false).Transactions == 1;
 
-    /// <exception cref="WorkloadInputException">The file cannot be read, or is not a valid script; the message has the
-    /// line number.</exception>
+    /// <exception cref="WorkloadInputException">The file is unreadable or has a syntax error.</exception>
     public static ScriptFile Read(string path)
     {
         var text = TextFile.Read(path);
         return text.Length <= MostLength
             ? new ScriptFile(path, ScriptParser.Parse(path, text))
-            : throw new WorkloadInputException($"{path}: a script has at most {MostLength} characters");
+            : throw new WorkloadInputException($"{path}: script is longer than {MostLength} characters");
     }
 
-    /// <summary>
-    /// Variables that a script uses although they were not set before, with the line of their first use.
-    /// </summary>
-    /// <param name="set">Names that are set, to which this script's are added.</param>
+    /// <summary>The variables that the script uses before they are set, with the line of their first use.</summary>
+    /// <param name="set">The names already set. This script's names are added to it.</param>
     public IReadOnlyDictionary<string, int> FindNeeds(ScriptNames set)
     {
         Dictionary<string, int> needs = [];
@@ -68,7 +65,7 @@ internal sealed class ScriptFile
                 if (command is ScriptCommand.Pipeline pipeline)
                     Find(pipeline.Commands);
 
-                // A variable may be set in only one of the branches: this is only known during the run.
+                // A variable may be set in only one branch, and which one runs is not known until run time.
                 foreach (var branch in (command as ScriptCommand.If)?.Branches ?? [])
                     Find(branch.Commands);
             }
@@ -93,7 +90,7 @@ internal sealed class ScriptFile
             {
                 foreach (var part in PartsOf(pipeline))
                 {
-                    // Commands that are sent together without a BEGIN are one transaction.
+                    // Pipelined commands without a BEGIN form one transaction.
                     var (inner, ends) = Count(part, isInside);
                     count += part.Any(one => one is ScriptCommand.Sql { Boundary: not TransactionBoundary.None })
                         ? inner

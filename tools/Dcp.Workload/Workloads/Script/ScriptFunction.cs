@@ -1,12 +1,12 @@
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// A function that expressions may call: those of pgbench that compute or draw numbers
-/// (https://www.postgresql.org/docs/current/pgbench.html#PGBENCH-BUILTIN-FUNCTIONS), and min and max for least and
-/// greatest.
+/// A function that expressions can call. These are pgbench's numeric and random functions
+/// (https://www.postgresql.org/docs/current/pgbench.html#PGBENCH-BUILTIN-FUNCTIONS), plus min and max as aliases for
+/// least and greatest.
 /// </summary>
 /// <param name="Signature">Name and arguments, for error messages.</param>
-/// <param name="Evaluate">Takes as many arguments as there may be, each a number.</param>
+/// <param name="Evaluate">Receives a valid number of arguments, all numeric.</param>
 internal sealed record ScriptFunction(
     string Name,
     string Signature,
@@ -59,7 +59,7 @@ internal sealed record ScriptFunction(
         new("sqrt", "sqrt(x)", 1, 1, (_, a) => new(Math.Sqrt(a[0].ToDouble()))),
     ];
 
-    /// <summary>The function has an optional last argument, a seed, and the call omits it.</summary>
+    /// <summary>Returns true if the call omits the function's optional seed argument.</summary>
     public static bool LacksSeed(string name, int arguments) =>
         All.Any(function =>
             function.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
@@ -67,23 +67,23 @@ internal sealed record ScriptFunction(
             && arguments == function.MostArguments - 1
         );
 
-    /// <exception cref="ScriptException">There is none of that name, or not with so many arguments.</exception>
+    /// <exception cref="ScriptException">The function is unknown, or the number of arguments is wrong.</exception>
     public static ScriptFunction Find(string name, int arguments)
     {
         var function = All.FirstOrDefault(f => f.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
             ?? throw new ScriptException(
-                $"function {name} is not known; these are: {string.Join(", ", All.Select(f => f.Signature))}"
+                $"unknown function {name}; available: {string.Join(", ", All.Select(f => f.Signature))}"
             );
         return arguments >= function.LeastArguments && arguments <= function.MostArguments
             ? function
             : throw new ScriptException(
-                $"function {name} does not take {arguments} arguments; {function.Signature} is right"
+                $"function {name} does not take {arguments} arguments; expected {function.Signature}"
             );
     }
 
     private static long Absolute(long value) =>
         value == long.MinValue
-            ? throw new ScriptException($"abs({value}) does not fit a whole number of 64 bits")
+            ? throw new ScriptException($"abs({value}) is out of range for a 64-bit integer")
             : Math.Abs(value);
 
     private static ScriptValue Extreme(

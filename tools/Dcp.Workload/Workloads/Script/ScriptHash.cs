@@ -1,11 +1,9 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>
-/// Hashes of a whole number, which spread numbers that lie together over a table: the same ones as pgbench's.
-/// </summary>
+/// <summary>pgbench's integer hash functions, which scatter adjacent values across a table.</summary>
 internal static class ScriptHash
 {
-    /// <summary>Fowler, Noll and Vo's, 1a, 64 bits.</summary>
+    /// <summary>64-bit FNV-1a.</summary>
     public static long Fnv1a(long value, long seed)
     {
         const ulong Offset = 0xcbf29ce484222325;
@@ -16,7 +14,7 @@ internal static class ScriptHash
         return (long)hash;
     }
 
-    /// <summary>Appleby's MurmurHash2, 64 bits, of eight bytes.</summary>
+    /// <summary>64-bit MurmurHash2 of eight bytes.</summary>
     public static long Murmur2(long value, long seed)
     {
         const ulong Factor = 0xc6a4a7935bd1e995;

@@ -1,11 +1,11 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>Variables that scripts have set so far, as far as can be known before they run.</summary>
+/// <summary>Tracks which variables the scripts have set, as far as static analysis can tell.</summary>
 internal sealed class ScriptNames
 {
     private readonly HashSet<string> _set = [];
 
-    // The names that a \gset or \aset sets are only known after it has run.
+    // The names that \gset or \aset sets are only known at run time.
     private readonly List<string> _prefixes = [];
 
     public bool Has(string name) =>

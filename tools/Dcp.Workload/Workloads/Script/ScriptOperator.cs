@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>An operator between two values, with pgbench's precedences.</summary>
-/// <param name="Precedence">A higher one binds more closely.</param>
-/// <param name="OfDoubles">Null for one that knows whole numbers only.</param>
+/// <summary>A binary operator, with pgbench's precedence.</summary>
+/// <param name="Precedence">Higher values bind more tightly.</param>
+/// <param name="OfDoubles">Null for an integer-only operator.</param>
 internal sealed record ScriptOperator(
     string Symbol,
     int Precedence,
@@ -19,7 +19,7 @@ internal sealed record ScriptOperator(
     public const int Sum = 7;
     public const int Product = 8;
 
-    /// <summary>Longer ones first, as they begin like shorter ones.</summary>
+    /// <summary>Longer symbols come first, because shorter ones are their prefixes.</summary>
     public static IReadOnlyList<ScriptOperator> All { get; } =
     [
         Compare("<>", (a, b) => a != b, (a, b) => a != b),
@@ -42,10 +42,10 @@ internal sealed record ScriptOperator(
     ];
 
     /// <summary>
-    /// Whole numbers stay whole; with a floating one among the two the result is floating, where the operator knows
-    /// such. Of NULL nothing is known.
+    /// Two integers give an integer. If either operand is floating-point, so is the operation, where the operator
+    /// supports that. If either is NULL, so is the result.
     /// </summary>
-    /// <exception cref="ScriptException">One is no number, or the result does not fit.</exception>
+    /// <exception cref="ScriptException">An operand is not a number, or the result overflows.</exception>
     public ScriptValue Apply(ScriptValue left, ScriptValue right)
     {
         if (left.IsNull || right.IsNull)
@@ -60,7 +60,7 @@ internal sealed record ScriptOperator(
         }
         catch (OverflowException e)
         {
-            throw new ScriptException($"{a} {Symbol} {b} does not fit a whole number of 64 bits", e);
+            throw new ScriptException($"{a} {Symbol} {b} is out of range for a 64-bit integer", e);
         }
     }
 

@@ -4,13 +4,14 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// Reads a script in pgbench's form (https://www.postgresql.org/docs/current/pgbench.html): SQL commands that end in a
-/// semicolon, and commands that begin with a backslash, each to the end of its line.
+/// Parses a pgbench script (https://www.postgresql.org/docs/current/pgbench.html): SQL commands that end with a
+/// semicolon, and meta-commands that run from a backslash to the end of the line.
 /// </summary>
 internal sealed class ScriptParser
 {
     private const string Allowed =
-        "\\set, \\sleep, \\gset, \\aset, \\if, \\elif, \\else, \\endif, \\startpipeline, \\syncpipeline and \\endpipeline are";
+        "use \\set, \\sleep, \\gset, \\aset, \\if, \\elif, \\else, \\endif, "
+        + "\\startpipeline, \\syncpipeline or \\endpipeline";
 
     private const string EndPipeline = "\\endpipeline";
     private const int MostDepth = 100;
@@ -22,25 +23,26 @@ internal sealed class ScriptParser
     private ScriptParser(string file, string text) => _text = new ScriptText(file, text);
 
     /// <param name="file">Name for error messages.</param>
-    /// <exception cref="WorkloadInputException">The script has an error; the message has the file, the line and the
-    /// allowed syntax.</exception>
+    /// <exception cref="WorkloadInputException">
+    /// The script has a syntax error. The message includes the file, the line and the expected syntax.
+    /// </exception>
     public static IReadOnlyList<ScriptCommand> Parse(string file, string text)
     {
         ScriptParser parser = new(file, text);
         var (commands, closing) = parser.ReadBlock();
         if (closing is not null)
-            throw parser._text.Error(closing.Line, $"{closing.Word} stands here without {closing.Begin} before it");
+            throw parser._text.Error(closing.Line, $"{closing.Word} without {closing.Begin} before it");
         if (!commands.SelectMany(command => command.WithInner()).Any(command => command is ScriptCommand.Sql))
-            throw ScriptText.Error(file, 1, "there is no SQL command in this script");
+            throw ScriptText.Error(file, 1, "the script contains no SQL command");
         if (parser.CheckTransactions(commands, null) is int line)
             throw parser._text.Error(
                 line,
-                "the transaction that begins here does not end in this script; END, COMMIT or ROLLBACK is missing"
+                "the transaction that begins here is still open at the end of the script; add END, COMMIT or ROLLBACK"
             );
         return commands;
     }
 
-    /// <summary>Reads up to the end, or to what ends a branch of an <c>\if</c>.</summary>
+    /// <summary>Reads to the end of the script, or of a pipeline or <c>\if</c> branch.</summary>
     private (List<ScriptCommand> Commands, Closing? End) ReadBlock()
     {
         List<ScriptCommand> commands = [];
@@ -83,24 +85,24 @@ internal sealed class ScriptParser
         var (commands, end) = ReadBlock();
         _isInPipeline = false;
         if (end is not { Word: EndPipeline })
-            throw _text.Error(line, $"the \\startpipeline that begins here lacks its {EndPipeline}");
+            throw _text.Error(line, $"\\startpipeline without a matching {EndPipeline}");
         var wrong = commands.Find(command =>
             command is not (ScriptCommand.Set or ScriptCommand.Sync or ScriptCommand.Sql { Prefix: null })
         );
         if (wrong is not null)
             throw _text.Error(
                 wrong.Line,
-                "only SQL commands, \\set and \\syncpipeline are allowed in a pipeline: nothing can wait for an answer there"
+                "only SQL commands, \\set and \\syncpipeline are allowed in a pipeline, which cannot wait for results"
             );
         return commands.Any(command => command is ScriptCommand.Sql)
             ? new ScriptCommand.Pipeline(line, commands)
-            : throw _text.Error(line, "there is no SQL command in this pipeline");
+            : throw _text.Error(line, "the pipeline contains no SQL command");
     }
 
     private ScriptCommand.If ReadIf(int line, string condition)
     {
         if (++_depth > MostDepth)
-            throw _text.Error(line, $"more than {MostDepth} \\if are in each other");
+            throw _text.Error(line, $"\\if is nested more than {MostDepth} levels deep");
         List<ScriptCommand.Branch> branches = [];
         var (at, text, isElse) = (line, condition, false);
         while (true)
@@ -109,15 +111,15 @@ internal sealed class ScriptParser
             var (commands, end) = ReadBlock();
             branches.Add(new ScriptCommand.Branch(expression, variables, commands));
             if (end is null)
-                throw _text.Error(line, "the \\if that begins here lacks its \\endif");
+                throw _text.Error(line, "\\if without a matching \\endif");
             if (end.Word == EndPipeline)
-                throw _text.Error(end.Line, $"{EndPipeline} stands here without {end.Begin} before it");
+                throw _text.Error(end.Line, $"{EndPipeline} without {end.Begin} before it");
             if (end.Word != "\\elif" && end.Rest.Length > 0)
-                throw _text.Error(end.Line, $"nothing may stand behind {end.Word}");
+                throw _text.Error(end.Line, $"unexpected argument after {end.Word}");
             if (end.Word == "\\endif")
                 break;
             if (isElse)
-                throw _text.Error(end.Line, $"{end.Word} cannot follow the \\else; \\endif can");
+                throw _text.Error(end.Line, $"{end.Word} cannot follow \\else; expected \\endif");
             (at, text, isElse) = (end.Line, end.Rest, end.Word == "\\else");
         }
 
@@ -132,7 +134,7 @@ internal sealed class ScriptParser
     private (Expression Expression, IReadOnlyList<string> Variables) ReadCondition(int line, string text)
     {
         if (text.Trim().Length == 0)
-            throw _text.Error(line, "a condition is missing, as in \\if :balance > 0");
+            throw _text.Error(line, "expected a condition, as in \\if :balance > 0");
         try
         {
             return ExpressionParser.Parse(text);
@@ -157,9 +159,9 @@ internal sealed class ScriptParser
                 case "\\syncpipeline":
                     return _isInPipeline
                         ? new ScriptCommand.Sync(line)
-                        : throw _text.Error(line, "\\syncpipeline stands here without a \\startpipeline before it");
+                        : throw _text.Error(line, "\\syncpipeline without a \\startpipeline before it");
                 case "\\gset" or "\\aset":
-                    throw _text.Error(line, $"{words[0]} has to stand behind a SQL command, instead of its ;");
+                    throw _text.Error(line, $"{words[0]} must follow a SQL command, in place of its semicolon");
                 default:
                     throw _text.Error(line, $"{words[0]} is not supported; {Allowed}");
             }
@@ -176,7 +178,7 @@ internal sealed class ScriptParser
             throw new ScriptException("\\set needs a name and an expression");
         if (!VariableName.IsValid(words[1]))
             throw new ScriptException(
-                $"'{words[1]}' cannot name a variable; letters, digits and _ can, the first no digit"
+                $"invalid variable name '{words[1]}'; use letters, digits and _, and do not start with a digit"
             );
         var (expression, variables) = ExpressionParser.Parse(words[2]);
         return new ScriptCommand.Set(line, words[1], expression, variables);
@@ -185,9 +187,9 @@ internal sealed class ScriptParser
     private static ScriptCommand.Sleep ReadSleep(int line, string[] words)
     {
         if (words.Length < 2)
-            throw new ScriptException("\\sleep needs a number or a :variable, and may have us, ms or s behind it");
+            throw new ScriptException("\\sleep needs a number or a :variable, optionally followed by us, ms or s");
 
-        // The unit may stand directly behind a number, as pgbench allows.
+        // As in pgbench, the unit may directly follow the number.
         var amount = words[1];
         var unit = words.Length > 2 ? words[2] : "";
         if (unit.Length == 0 && char.IsAsciiDigit(amount[0]))
@@ -201,18 +203,18 @@ internal sealed class ScriptParser
             "" or "s" => TimeSpan.FromSeconds(1),
             "ms" => TimeSpan.FromMilliseconds(1),
             "us" => TimeSpan.FromMicroseconds(1),
-            _ => throw new ScriptException($"'{unit}' is no unit of time; us, ms and s are"),
+            _ => throw new ScriptException($"invalid time unit '{unit}'; expected us, ms or s"),
         };
         if (amount[0] == ':' && VariableName.IsValid(amount[1..]))
             return new ScriptCommand.Sleep(line, null, amount[1..], length);
         return double.TryParse(amount, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
             ? new ScriptCommand.Sleep(line, number, null, length)
-            : throw new ScriptException($"'{amount}' is no time to sleep; a number or a :variable is");
+            : throw new ScriptException($"invalid sleep time '{amount}'; expected a number or a :variable");
     }
 
-    /// <summary>Every transaction that a script begins has to end in it, whatever way it takes.</summary>
-    /// <param name="begun">Line of the one that is open before; null when none is.</param>
-    /// <returns>The same for what comes after.</returns>
+    /// <summary>Checks that every path through the script ends each transaction that it begins.</summary>
+    /// <param name="begun">The line where the open transaction began; null if none is open.</param>
+    /// <returns>The same information after these commands.</returns>
     private int? CheckTransactions(IReadOnlyList<ScriptCommand> commands, int? begun)
     {
         foreach (var command in commands)
@@ -241,19 +243,19 @@ internal sealed class ScriptParser
         {
             (TransactionBoundary.Begins, int line) => throw _text.Error(
                 sql.Line,
-                $"the transaction that was begun in line {line} has not ended yet"
+                $"the transaction that began on line {line} is still open"
             ),
             (TransactionBoundary.Begins, null) => sql.Line,
             (TransactionBoundary.Ends, null) => throw _text.Error(
                 sql.Line,
-                "no transaction was begun that could end here"
+                "there is no transaction in progress to end here"
             ),
             (TransactionBoundary.Ends, _) => null,
             _ => begun,
         };
 
-    /// <summary>End of a branch.</summary>
-    /// <param name="Rest">Text after the word: a condition.</param>
+    /// <summary>The meta-command that closes a branch or pipeline.</summary>
+    /// <param name="Rest">The text after the command, such as a condition.</param>
     private sealed record Closing(int Line, string Word, string Rest)
     {
         /// <summary>The command that must come before it.</summary>

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>Data that the clients of a process share: scripts and their initial variables.</summary>
+/// <summary>State shared by a process's clients: the scripts and their initial variables.</summary>
 internal sealed class ScriptRun(
     IReadOnlyList<ScriptChoice> choices,
     IReadOnlyDictionary<string, ScriptValue> variables,
@@ -8,7 +8,7 @@ internal sealed class ScriptRun(
     bool autocommit
 ) : IWorkloadRun
 {
-    /// <remarks>Each client has random numbers of its own, the same in every run with this seed.</remarks>
+    /// <remarks>Each client has its own random stream, which is reproducible from the seed.</remarks>
     public IWorkloadClient CreateClient(int number, Random random, TimeProvider time)
     {
         Dictionary<string, ScriptValue> own = new(variables)

@@ -2,7 +2,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>A script's text and how far it was read.</summary>
+/// <summary>A script's text and the current read position.</summary>
 internal sealed class ScriptText(string file, string text)
 {
     private int _counted;
@@ -18,7 +18,7 @@ internal sealed class ScriptText(string file, string text)
 
     public char Next => At + 1 < text.Length ? text[At + 1] : '\0';
 
-    /// <summary>The line that <see cref="At"/> is in, from 1. Reading goes forward only.</summary>
+    /// <summary>The line number of <see cref="At"/>, starting at 1. The position must only move forward.</summary>
     public int Line
     {
         get
@@ -35,7 +35,7 @@ internal sealed class ScriptText(string file, string text)
 
     public WorkloadInputException Error(int line, string message) => Error(file, line, message);
 
-    /// <summary>Skips space and comments.</summary>
+    /// <summary>Skips whitespace and comments.</summary>
     public void SkipBlanks()
     {
         while (!IsAtEnd && (char.IsWhiteSpace(Current) || SkipComment()))
@@ -45,9 +45,7 @@ internal sealed class ScriptText(string file, string text)
         }
     }
 
-    /// <summary>
-    /// Skips a comment, if one begins here: to the end of the line, or to its own end, others within it included.
-    /// </summary>
+    /// <summary>Skips a line comment or a (possibly nested) block comment, if one starts here.</summary>
     public bool SkipComment()
     {
         if (Current == '-' && Next == '-')
@@ -64,7 +62,7 @@ internal sealed class ScriptText(string file, string text)
         do
         {
             if (IsAtEnd)
-                throw Error(line, "the comment /* lacks its end");
+                throw Error(line, "unterminated /* comment");
             var change = (Current, Next) switch
             {
                 ('/', '*') => 1,
@@ -77,7 +75,7 @@ internal sealed class ScriptText(string file, string text)
         return true;
     }
 
-    /// <summary>Takes the rest of the line, and of the next if it ends in a backslash.</summary>
+    /// <summary>Consumes the rest of the line, including lines continued with a backslash.</summary>
     public string ReadLine()
     {
         var start = At;
@@ -87,7 +85,7 @@ internal sealed class ScriptText(string file, string text)
             At = end < 0 ? text.Length : end + 1;
         } while (!IsAtEnd && text.AsSpan(start, At - start).TrimEnd("\r\n").EndsWith("\\"));
 
-        // A lone backslash joins its line to the next, which may be empty: then it is the command.
+        // A lone backslash continues its line. If the next line is empty, the backslash itself is the command.
         var line = text[start..At]
             .Replace("\\\r\n", " ", StringComparison.Ordinal)
             .Replace("\\\n", " ", StringComparison.Ordinal)

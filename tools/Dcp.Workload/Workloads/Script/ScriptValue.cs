@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>
-/// Value of a variable: an integer (64 bits), a floating-point number, a boolean, a text from outside, or NULL.
-/// </summary>
+/// <summary>A variable's value: a 64-bit integer, a floating-point number, a boolean, text or NULL.</summary>
 internal readonly record struct ScriptValue
 {
     private readonly string? _text;
@@ -18,7 +16,7 @@ internal readonly record struct ScriptValue
 
     public ScriptValue(bool value) => (_kind, _integer) = (Kinds.Boolean, value ? 1 : 0);
 
-    /// <summary>An argument or a column; it counts as a number in an expression if it is written like one.</summary>
+    /// <summary>Text from an argument or column. Expressions treat it as a number if it parses as one.</summary>
     public ScriptValue(string? text) => (_kind, _text) = (text is null ? Kinds.Null : Kinds.Text, text);
 
     private enum Kinds
@@ -32,10 +30,10 @@ internal readonly record struct ScriptValue
 
     public bool IsNull => _kind == Kinds.Null;
 
-    /// <summary>The value is a boolean, or a text that means one.</summary>
+    /// <summary>True for a boolean, or for text that parses as one.</summary>
     public bool IsBoolean => _kind == Kinds.Boolean || (_kind == Kinds.Text && ReadBoolean() is not null);
 
-    /// <summary>A condition with this value is true; NULL and 0 are not.</summary>
+    /// <summary>The value as a condition. NULL and 0 are false.</summary>
     public bool IsTrue =>
         !IsNull
         && (IsBoolean ? ToBoolean() : ToNumber() is var number && (number._integer != 0 || number._double != 0));
@@ -43,7 +41,7 @@ internal readonly record struct ScriptValue
     public bool IsInteger => _kind == Kinds.Integer;
 
     /// <summary>
-    /// As it is sent to the database; null for NULL. Floating numbers have 15 digits, as pgbench sends them.
+    /// The text sent to the database, or null for NULL. As in pgbench, floating-point numbers have 15 digits.
     /// </summary>
     public string? ToSql() =>
         _kind switch
@@ -54,7 +52,6 @@ internal readonly record struct ScriptValue
             _ => _text,
         };
 
-    /// <summary>This as a number, for an expression.</summary>
     /// <exception cref="ScriptException">The value is not a number.</exception>
     public ScriptValue ToNumber()
     {
@@ -77,9 +74,7 @@ internal readonly record struct ScriptValue
 
     public double ToDouble() => ToNumber() is var number && number.IsInteger ? number._integer : number._double;
 
-    /// <summary>
-    /// A floating number is rounded to the nearest whole one, halves to the even one, as pgbench does.
-    /// </summary>
+    /// <summary>As in pgbench, floating-point numbers are rounded half to even.</summary>
     /// <exception cref="ScriptException">The value is out of range.</exception>
     public long ToInteger()
     {
@@ -89,10 +84,10 @@ internal readonly record struct ScriptValue
         var rounded = Math.Round(number._double, MidpointRounding.ToEven);
         return rounded is >= -9223372036854775808.0 and < 9223372036854775808.0
             ? (long)rounded
-            : throw new ScriptException($"{number._double} does not fit a whole number of 64 bits");
+            : throw new ScriptException($"{number._double} is out of range for a 64-bit integer");
     }
 
-    /// <summary>Columns of that type come as t and f.</summary>
+    /// <summary>Boolean columns arrive as t and f.</summary>
     private bool? ReadBoolean() =>
         _text?.ToUpperInvariant() switch
         {

@@ -20,7 +20,8 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
                     command is ScriptCommand.Sql { Variables.Count: 0, Boundary: TransactionBoundary.None } sql
                         ? sql
                         : throw new WorkloadInputException(
-                            $"{path}:{command.Line}: only queries without variables are allowed here, each for rows that must not be there"
+                            $"{path}:{command.Line}: only queries without variables are allowed here; "
+                                + "each must select the rows that violate a rule"
                         )
                 ),
         ];
@@ -61,6 +62,6 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
         var above = query.Line >= 2 ? lines[query.Line - 2].Trim() : "";
         return above.StartsWith("--", StringComparison.Ordinal)
             ? above.TrimStart('-').Trim()
-            : $"the query of line {query.Line} finds nothing";
+            : $"the query on line {query.Line} returns no rows";
     }
 }

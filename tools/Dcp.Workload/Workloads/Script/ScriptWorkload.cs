@@ -6,8 +6,8 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// A workload from SQL files in the format of pgbench's scripts. A cycle runs one choice of them, by weight;
-/// <c>init.sql</c> and <c>verify.sql</c> in the same directory create and check their data.
+/// A workload made of pgbench scripts. Each cycle runs one weighted choice of them. <c>init.sql</c> and
+/// <c>verify.sql</c> in the same directory create and check their data.
 /// </summary>
 internal sealed class ScriptWorkload : IWorkload
 {
@@ -15,7 +15,7 @@ internal sealed class ScriptWorkload : IWorkload
     private readonly IReadOnlyList<ScriptFile> _files;
     private readonly string _directory;
 
-    /// <param name="path">Files or a directory, as the user named them.</param>
+    /// <param name="path">The files or directory, as the user gave them.</param>
     public ScriptWorkload(string path, IReadOnlyList<ScriptChoice> choices)
     {
         _choices = choices;
@@ -30,19 +30,19 @@ internal sealed class ScriptWorkload : IWorkload
             .. choices
                 .SelectMany(FindNeeds)
                 .GroupBy(need => need.Variable)
-                .Select(same => WorkloadArgument.Text(same.Key, null, $"variable :{same.Key} of {same.First().Place}")),
+                .Select(same => WorkloadArgument.Text(same.Key, null, $"variable :{same.Key} at {same.First().Place}")),
             Scale,
             .. Seeds(),
             WorkloadArgument.Flag(
                 WorkloadArgument.TransactionPooling,
-                "through a pooler that gives a server to each transaction: no prepared statements"
+                "disable prepared statements, for a pooler in transaction mode"
             ),
         ];
     }
 
-    /// <summary>Of a run, and of what makes its data.</summary>
+    /// <summary>Applies to both runs and initialization.</summary>
     public static WorkloadArgument Scale { get; } =
-        WorkloadArgument.Number(ScriptArguments.Scale, 1, 1, int.MaxValue, "variable :scale, for the size of the data");
+        WorkloadArgument.Number(ScriptArguments.Scale, 1, 1, int.MaxValue, "scale factor, available as :scale");
 
     public string Name { get; }
 
@@ -68,19 +68,19 @@ internal sealed class ScriptWorkload : IWorkload
     {
         if (!File.Exists(InitPath))
             throw new WorkloadInputException(
-                $"a script makes no tables: make those that it needs yourself, or put how into {InitPath}"
+                $"scripts do not create tables: create them yourself, or put the SQL in {InitPath}"
             );
         var file = ScriptFile.Read(InitPath);
         if (FindNeeds(new ScriptChoice(1, [file])).FirstOrDefault() is (string variable, string place))
             throw new WorkloadInputException(
-                $"{place}: variable :{variable} is not set; :scale is, and \\set sets others"
+                $"{place}: variable :{variable} is not set; only :scale is predefined, so set it with \\set"
             );
         progress.Report($"running {InitPath}");
         ScriptContext context = new(new Random());
         context.Set(ScriptArguments.Scale, new ScriptValue(arguments.Long(ScriptArguments.Scale)));
         context.Set(ScriptArguments.DefaultSeed, new ScriptValue(0L));
 
-        // Not disposed: the connection is the caller's.
+        // Not disposed, because the caller owns the connection.
         WorkloadConnection unprepared = new(connection, prepare: false);
         await new ScriptExecutor(TimeProvider.System).RunAsync(file, context, unprepared, cancellation);
     }
@@ -95,7 +95,7 @@ internal sealed class ScriptWorkload : IWorkload
     {
         if (!autocommit && _files.FirstOrDefault(f => f.HasTransactions) is ScriptFile file)
             throw new WorkloadInputException(
-                $"{file.Path}: begins a transaction itself, and cannot be run with --no-autocommit, which does so too"
+                $"{file.Path}: begins its own transaction, so it cannot run with --no-autocommit"
             );
 
         var variables = Arguments
@@ -119,9 +119,9 @@ internal sealed class ScriptWorkload : IWorkload
     ) =>
         File.Exists(VerifyPath)
             ? new ScriptVerifier(VerifyPath, connection).RunAsync(cancellation)
-            : throw new WorkloadInputException($"there is nothing to verify: {VerifyPath} would say what");
+            : throw new WorkloadInputException($"there is nothing to verify: {VerifyPath} does not exist");
 
-    /// <summary>Drawn once, for all workers of a run: they are passed on to them, and stand in the result.</summary>
+    /// <summary>The seeds are chosen once per run, passed to all workers, and recorded in the result.</summary>
     private IEnumerable<WorkloadArgument> Seeds()
     {
         var usesHashes = _files.Any(file =>
@@ -136,13 +136,14 @@ internal sealed class ScriptWorkload : IWorkload
                 Random.Shared.Next(),
                 int.MinValue,
                 int.MaxValue,
-                $"where {(name == ScriptArguments.RandomSeed ? "random numbers" : "hashes")} begin [default: drawn]"
+                $"seed for {(name == ScriptArguments.RandomSeed ? "random numbers" : "hashes")} [default: random]"
             )
         );
     }
 
     /// <summary>
-    /// Variables that are never set, and the places of their first use. Files that run in order share their variables.
+    /// Variables that are used without being set, and where they are first used. Files that run in sequence share
+    /// variables.
     /// </summary>
     private static IEnumerable<(string Variable, string Place)> FindNeeds(ScriptChoice choice)
     {

@@ -6,17 +6,16 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// Reads a SQL command up to its semicolon, and replaces each :variable in it by a parameter. Quoted text and comments
-/// are not changed (https://www.postgresql.org/docs/current/sql-syntax-lexical.html).
+/// Reads a SQL command up to its semicolon and replaces each :variable with a parameter. Quoted text and comments are
+/// left unchanged (https://www.postgresql.org/docs/current/sql-syntax-lexical.html).
 /// </summary>
 internal sealed class SqlReader(ScriptText script)
 {
     private readonly StringBuilder _sql = new();
     private readonly List<string> _variables = [];
 
-    /// <summary>Reads the command that begins here.</summary>
-    /// <exception cref="WorkloadInputException">The command has no end, or contains syntax that scripts do not
-    /// support.</exception>
+    /// <summary>Reads the command at the current position.</summary>
+    /// <exception cref="WorkloadInputException">The command is unterminated or uses unsupported syntax.</exception>
     public ScriptCommand.Sql Read()
     {
         var line = script.Line;
@@ -76,7 +75,7 @@ internal sealed class SqlReader(ScriptText script)
 
     private void ReadColon()
     {
-        // A cast, or the assignment of a named argument.
+        // A cast or named-argument notation.
         if (script.Next is ':' or '=')
         {
             _sql.Append(script.Text, script.At, 2);
@@ -102,9 +101,9 @@ internal sealed class SqlReader(ScriptText script)
         for (script.At++; ; script.At++)
         {
             if (script.IsAtEnd)
-                throw script.Error(line, $"the quote {quote} lacks its end");
+                throw script.Error(line, $"unterminated quote {quote}");
 
-            // A doubled quote is a quote character, and so is one after a backslash.
+            // A quote is escaped by doubling it or, in an E string, by a backslash.
             var isPair = (hasEscapes && script.Current == '\\') || (script.Current == quote && script.Next == quote);
             if (isPair)
                 script.At++;
@@ -125,7 +124,7 @@ internal sealed class SqlReader(ScriptText script)
         }
 
         if (char.IsAsciiDigit(script.Next))
-            throw script.Error(script.Line, $"${script.Next} is not allowed in a script; a :variable is");
+            throw script.Error(script.Line, $"${script.Next} is not allowed in a script; use a :variable");
         var tag = VariableName.ReadAt(script.Text, script.At + 1);
         var afterTag = script.At + 1 + tag.Length;
         if (afterTag >= script.Text.Length || script.Text[afterTag] != '$')
@@ -137,7 +136,7 @@ internal sealed class SqlReader(ScriptText script)
         var delimiter = $"${tag}$";
         var end = script.Text.IndexOf(delimiter, afterTag + 1, StringComparison.Ordinal);
         if (end < 0)
-            throw script.Error(script.Line, $"the quote {delimiter} lacks its end");
+            throw script.Error(script.Line, $"unterminated quote {delimiter}");
         script.At = end + delimiter.Length;
     }
 
@@ -145,16 +144,17 @@ internal sealed class SqlReader(ScriptText script)
     {
         var at = script.Line;
         if (script.Next == ';')
-            throw script.Error(at, "\\; is not allowed: each command is sent by itself, and ends in ;");
+            throw script.Error(at, "\\; is not allowed: each command is sent separately and ends with ;");
         var meta = script.ReadLine();
         var words = meta.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (words[0] is not ("\\gset" or "\\aset"))
             throw script.Error(
                 at,
-                $"{words[0]} stands in a SQL command, which began in line {line} and lacks its ; (\\gset or \\aset may stand instead of it)"
+                $"{words[0]} is inside the SQL command that began on line {line}; "
+                    + "end that command with a semicolon, \\gset or \\aset"
             );
         if (words.Length > 2 || (words.Length == 2 && !VariableName.IsValid(words[1])))
-            throw script.Error(at, $"{meta} is not allowed; {words[0]} and {words[0]} prefix are");
+            throw script.Error(at, $"{meta} is not allowed; expected {words[0]} or {words[0]} prefix");
         return (words.Length == 2 ? words[1] : "", words[0] == "\\aset");
     }
 
@@ -172,13 +172,13 @@ internal sealed class SqlReader(ScriptText script)
                     ? TransactionBoundary.None
                     : TransactionBoundary.Ends;
             case "COPY":
-                throw script.Error(line, "COPY is not allowed in a script; INSERT is");
+                throw script.Error(line, "COPY is not allowed in a script; use INSERT");
             default:
                 return TransactionBoundary.None;
         }
     }
 
-    /// <summary>A few words from the beginning; an empty one when there is none.</summary>
+    /// <summary>The first few words, or a single empty string if there are none.</summary>
     private static string[] FirstWords(string sql)
     {
         ScriptText text = new("", sql);

@@ -1,11 +1,12 @@
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// A variable's name as pgbench has it: letters, digits and underscores, not beginning with a digit; also beyond ASCII.
+/// Variable names follow pgbench's rules: letters (including non-ASCII), digits and underscores, not starting with a
+/// digit.
 /// </summary>
 internal static class VariableName
 {
-    /// <returns>The name that begins there; empty when none does.</returns>
+    /// <returns>The name at that position; empty if there is none.</returns>
     public static string ReadAt(string text, int start)
     {
         var end = start;

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>Names of the arguments, as they are in the workload that this one is modelled on.</summary>
+/// <summary>Argument names, which match the workload that this one is modeled on.</summary>
 internal static class TrainArguments
 {
     public const string MinBatchSize = "min_batch_size";

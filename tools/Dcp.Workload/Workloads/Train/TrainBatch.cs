@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>Events as columns, as one statement inserts them.</summary>
+/// <summary>A batch of events as column arrays, for a single INSERT.</summary>
 internal sealed class TrainBatch
 {
     public TrainBatch(TrainEventGenerator generator, int size)

@@ -3,8 +3,8 @@ using Dcp.Workload.Connections;
 namespace Dcp.Workload.Workloads.Train;
 
 /// <summary>
-/// One client: a pause, then three explicit transactions, each with a batch size of its own and with think time in the
-/// middle, while its locks are held.
+/// A client that pauses, then runs three explicit transactions. Each has its own batch size and holds its locks during
+/// a think time.
 /// </summary>
 internal sealed class TrainClient : IWorkloadClient
 {
@@ -50,7 +50,8 @@ internal sealed class TrainClient : IWorkloadClient
 
     private async Task ProcessAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        // Every event that is taken comes to its end: as many end as are added, and the tables keep their size.
+        // Every selected event is completed, so events finish as fast as they are added and the tables stay the same
+        // size.
         var size = NextBatchSize();
         var place = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.Events - size));
         var select = await connection.CommandAsync(_run.Statements.SelectOpen, cancellation);
@@ -86,7 +87,7 @@ internal sealed class TrainClient : IWorkloadClient
 
     private int NextBatchSize() => _random.Next(_run.MinBatchSize, _run.MaxBatchSize + 1);
 
-    /// <summary>Waits like an application between two statements, with its transaction open.</summary>
+    /// <summary>Simulates an application that is idle in a transaction.</summary>
     private Task ThinkAsync(CancellationToken cancellation) =>
         Task.Delay(TimeSpan.FromMilliseconds(_random.Next(10, 51)), _time, cancellation);
 }

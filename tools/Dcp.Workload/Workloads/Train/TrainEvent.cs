@@ -1,7 +1,7 @@
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>An event: its payload, and the columns that repeat parts of it.</summary>
-/// <param name="CreatedAt">UTC, in whole microseconds as the database keeps it.</param>
+/// <summary>An event's payload and the columns that duplicate parts of it.</summary>
+/// <param name="CreatedAt">UTC, truncated to the database's microsecond precision.</param>
 /// <param name="Payload">JSON.</param>
 internal sealed record TrainEvent(
     string EventType,
@@ -25,7 +25,6 @@ internal sealed record TrainEvent(
         "DISPATCH_NOTE",
     ];
 
-    /// <summary>Possible values of a status.</summary>
     public static IReadOnlyList<string> Statuses { get; } = ["PENDING", "PROCESSING", "COMPLETE", "FAILED"];
 
     /// <summary>Possible states in a payload after processing.</summary>

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>Makes events, the same for the same random numbers and time. Used by one client.</summary>
+/// <summary>Generates events deterministically from the random numbers and the time. Used by one client.</summary>
 internal sealed class TrainEventGenerator(Random random, TimeProvider time)
 {
     private static readonly string[] Directions = ["NBOUND", "SBOUND", "EBOUND", "WBOUND"];
@@ -103,7 +103,7 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
 
     private string NextDirection() => Directions[random.Next(Directions.Length)];
 
-    /// <summary>A UUID of version 4 that belongs to the random numbers' seed.</summary>
+    /// <summary>A version 4 UUID that is reproducible from the seed.</summary>
     private Guid NextGuid()
     {
         Span<byte> bytes = stackalloc byte[16];

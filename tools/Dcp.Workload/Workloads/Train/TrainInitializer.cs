@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>Makes the tables of a variant, and the type that all variants share.</summary>
+/// <summary>Creates a variant's tables and the type that all variants share.</summary>
 internal sealed class TrainInitializer(
     NpgsqlConnection connection,
     Dialect dialect,
@@ -44,7 +44,7 @@ internal sealed class TrainInitializer(
             var ids = await insertEvents.ReadIdsAsync(cancellation);
             await insertStatuses.Set(0, ids).ExecuteNonQueryAsync(cancellation);
 
-            // Half of them are under way already, as if their processing had been interrupted.
+            // Half of the events start in PROCESSING, as if they had been interrupted.
             await begin.Set(0, ids[..(ids.Length / 2)]).ExecuteNonQueryAsync(cancellation);
             done += size;
             Progress.Report($"loaded {done:N0} of {_events:N0} events");
@@ -60,7 +60,7 @@ internal sealed class TrainInitializer(
             await ExecuteAsync(TrainSchema.CreateType, cancellation);
         else if (!labels.SequenceEqual(TrainEvent.Types))
             throw new WorkloadInputException(
-                "there is a type event_type already with other values: drop it, or use another database"
+                "type event_type already exists with different values: drop it, or use another database"
             );
     }
 }

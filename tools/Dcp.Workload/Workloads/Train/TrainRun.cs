@@ -3,12 +3,12 @@ using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>Data that the clients of a process share: arguments and statements.</summary>
-/// <param name="events">Number of events at the start; it stays about the same.</param>
+/// <summary>State shared by a process's clients: arguments and statements.</summary>
+/// <param name="events">The initial number of events, which stays roughly constant.</param>
 internal sealed class TrainRun(WorkloadArguments arguments, TrainStatements statements, Dialect dialect, long events)
     : IWorkloadRun
 {
-    /// <summary>Clients skip rows that others have locked; otherwise they compete for the same rows.</summary>
+    /// <summary>If true, clients skip locked rows; otherwise they contend for them.</summary>
     public bool SkipsLocked { get; } = arguments.Has(TrainArguments.SkipLocked);
 
     public long Events => events;
@@ -20,8 +20,8 @@ internal sealed class TrainRun(WorkloadArguments arguments, TrainStatements stat
     public int DelayMs { get; } = arguments.Int(TrainArguments.Delay);
 
     /// <summary>
-    /// If clients compete for the same rows, a transaction must fail and be retried when another one has changed its
-    /// rows. This is the default isolation of CockroachDB, and PostgreSQL's REPEATABLE READ.
+    /// When clients contend for rows, a transaction must fail and retry if another one changed its rows. CockroachDB
+    /// does this by default, and PostgreSQL does it under REPEATABLE READ.
     /// </summary>
     public IsolationLevel Isolation =>
         dialect == Dialect.PostgreSql && !SkipsLocked

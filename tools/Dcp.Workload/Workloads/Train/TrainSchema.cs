@@ -9,7 +9,7 @@ internal static class TrainSchema
 
     public static string CreateType => $"CREATE TYPE event_type AS ENUM ({Types})";
 
-    /// <summary>Labels of the type of that name in the schema where ours would be made, in order.</summary>
+    /// <summary>Queries the labels of an existing event_type in the current schema, in order.</summary>
     public static string FindType =>
         """
             SELECT e.enumlabel::TEXT
@@ -57,17 +57,17 @@ internal static class TrainSchema
             """;
     }
 
-    /// <summary>Steps after loading the data, with their descriptions for the progress display.</summary>
+    /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
     public static IEnumerable<(string Step, string Sql)> Finish(TrainVariant variant, Dialect dialect)
     {
         var table = variant.Table;
         yield return (
-            "index of events by type and time",
+            "index on events by type and time",
             $"CREATE INDEX {table}_type ON {table} (event_type, created_at DESC)"
         );
-        yield return ("index of events by authority", $"CREATE INDEX {table}_authority ON {table} (authority_id)");
+        yield return ("index on events by authority", $"CREATE INDEX {table}_authority ON {table} (authority_id)");
         yield return (
-            "index of statuses",
+            "index on statuses",
             $"CREATE INDEX {variant.Status}_updated ON {variant.Status} (status, updated_at)"
         );
         if (variant.IsGenerated)
@@ -76,12 +76,13 @@ internal static class TrainSchema
                 dialect == Dialect.CockroachDb
                     ? $"CREATE INVERTED INDEX {table}_payload ON {table} (payload)"
                     : $"CREATE INDEX {table}_payload ON {table} USING GIN (payload)";
-            yield return ("inverted index of payloads", sql);
+            yield return ("inverted index on payloads", sql);
         }
     }
 
     /// <summary>
-    /// PostgreSQL generates columns by immutable expressions only, and a cast from text to an enum is none.
+    /// PostgreSQL requires an immutable expression for a generated column, and a cast from text to an enum is not
+    /// immutable.
     /// </summary>
     private static string TypeOfEventType(TrainVariant variant, Dialect dialect) =>
         variant.IsGenerated && dialect == Dialect.PostgreSql ? "TEXT" : "event_type";

@@ -2,7 +2,7 @@ using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Train;
 
-/// <summary>The statements of a variant. Both dialects understand them.</summary>
+/// <summary>The statements of a variant, which are the same in both dialects.</summary>
 internal sealed class TrainStatements
 {
     public TrainStatements(TrainVariant variant, bool skipsLocked = true)
@@ -10,7 +10,7 @@ internal sealed class TrainStatements
         var (events, status) = (variant.Table, variant.Status);
         var payload = variant.IsJson ? "u.payload::JSONB" : "u.payload";
 
-        // Payloads go as text, and are cast: CockroachDB has no arrays of JSONB.
+        // Payloads are sent as text and cast, because CockroachDB has no JSONB arrays.
         InsertEvents = variant.IsGenerated
             ? new Statement(
                 $"""
@@ -36,7 +36,7 @@ internal sealed class TrainStatements
                 Statement.Texts
             );
 
-        // The ledger's row rides along, so that it costs no trip of its own, and stands or falls with the events.
+        // The ledger row is part of this statement, so it needs no extra round trip and commits with the events.
         InsertStatuses = new Statement(
             $"""
             WITH ledger AS (INSERT INTO {variant.Ledger} (event_ids) VALUES ($1::UUID[]) RETURNING batch_id)
@@ -86,18 +86,18 @@ internal sealed class TrainStatements
         DeleteEvents = new Statement($"DELETE FROM {events} WHERE id = ANY($1)", Statement.Guids);
     }
 
-    /// <summary>Returns the new ids.</summary>
+    /// <summary>Returns the new IDs.</summary>
     public Statement InsertEvents { get; }
 
-    /// <summary>And the entry in the ledger.</summary>
+    /// <summary>Also inserts the ledger row.</summary>
     public Statement InsertStatuses { get; }
 
-    /// <summary>So many events that are not at their end, from that place on.</summary>
+    /// <summary>Selects unfinished events, given a limit and an offset.</summary>
     public Statement SelectOpen { get; }
 
     public Statement BeginProcessing { get; }
 
-    /// <summary>One of ten fails.</summary>
+    /// <summary>Marks one event in ten as failed.</summary>
     public Statement EndProcessing { get; }
 
     public Statement ChangePayloads { get; }
@@ -111,8 +111,8 @@ internal sealed class TrainStatements
     public Statement DeleteEvents { get; }
 
     /// <summary>
-    /// Selects open events. With SKIP LOCKED, these are the oldest ones that no other client has locked. Otherwise any,
-    /// so that clients sometimes compete for the same rows, but do not all wait in one queue.
+    /// Selects open events. With SKIP LOCKED, it takes the oldest unlocked ones. Otherwise it takes arbitrary ones, so
+    /// that clients sometimes contend for rows but do not all queue behind the same lock.
     /// </summary>
     private static Statement OpenOf(string status, bool skipsLocked) =>
         skipsLocked

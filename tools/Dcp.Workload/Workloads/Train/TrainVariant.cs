@@ -1,13 +1,14 @@
 namespace Dcp.Workload.Workloads.Train;
 
 /// <summary>
-/// One of the three shapes that the same events are kept in. Each is a workload of its own, with tables of its own.
+/// One of three storage formats for the same events. Each is a separate workload with its own tables.
 /// </summary>
-/// <param name="Name">Of the workload.</param>
-/// <param name="Table">Of the events; the other tables' names begin with it.</param>
-/// <param name="IsJson">The payload is JSONB; otherwise it is text.</param>
-/// <param name="IsGenerated">The database computes type, authority and train from the payload, and has an index on the
-/// payload's content.</param>
+/// <param name="Name">The workload's name.</param>
+/// <param name="Table">The events table. Its name is the prefix of the other tables' names.</param>
+/// <param name="IsJson">True if the payload is JSONB, false if it is text.</param>
+/// <param name="IsGenerated">
+/// True if type, authority and train are generated columns and the payload is indexed.
+/// </param>
 internal sealed record TrainVariant(string Name, string Table, string Description, bool IsJson, bool IsGenerated)
 {
     public static TrainVariant Jsonb { get; } =
@@ -43,8 +44,6 @@ internal sealed record TrainVariant(string Name, string Table, string Descriptio
 
     public string Archive => Table + "_archive";
 
-    /// <summary>
-    /// Keeps which events were ever added: one row for each transaction that added some, written by that transaction.
-    /// </summary>
+    /// <summary>Records every event ever added. Each inserting transaction writes one row.</summary>
     public string Ledger => Table + "_ledger";
 }

@@ -31,13 +31,13 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
             cancellation
         );
         await queries.CheckAsync(
-            $"no event is more than once in {events} and {archive}",
+            $"no event appears more than once in {events} and {archive}",
             open + archived,
             $"SELECT id::TEXT || ', ' || count(*)::TEXT || ' times' FROM {everywhere} AS e GROUP BY id HAVING count(*) > 1",
             cancellation
         );
         await queries.CheckAsync(
-            "no event is there that was never added",
+            "every event is recorded in the ledger",
             open + archived,
             $"SELECT e.id::TEXT FROM {everywhere} AS e LEFT JOIN {ledger} AS l ON l.id = e.id WHERE l.id IS NULL",
             cancellation
@@ -58,13 +58,13 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
             cancellation
         );
         await queries.CheckAsync(
-            $"no status is without an event in {events}",
+            $"every status belongs to an event in {events}",
             statuses,
             $"SELECT s.event_id::TEXT FROM {status} AS s LEFT JOIN {events} AS e ON e.id = s.event_id WHERE e.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(
-            $"every status is {string.Join(", ", TrainEvent.Statuses)}",
+            $"every status is one of {string.Join(", ", TrainEvent.Statuses)}",
             statuses,
             $"""
             SELECT event_id::TEXT || ', ' || status FROM {status}

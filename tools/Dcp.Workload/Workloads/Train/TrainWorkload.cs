@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Train;
 
 /// <summary>
-/// The life of train events, in one of three shapes: batches are added, processed under locks, and moved to an archive,
-/// each in an explicit transaction of several statements.
+/// Simulates the life cycle of train events in one of three storage formats. Batches are added, processed under locks
+/// and archived, each in an explicit multi-statement transaction.
 /// </summary>
 internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
 {
@@ -18,23 +18,23 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
 
     public IReadOnlyList<WorkloadArgument> Arguments { get; } =
     [
-        WorkloadArgument.Number(TrainArguments.MinBatchSize, 10, 1, 10_000, "least events that a transaction takes"),
-        WorkloadArgument.Number(TrainArguments.MaxBatchSize, 100, 1, 10_000, "most events that a transaction takes"),
+        WorkloadArgument.Number(TrainArguments.MinBatchSize, 10, 1, 10_000, "minimum events per transaction"),
+        WorkloadArgument.Number(TrainArguments.MaxBatchSize, 100, 1, 10_000, "maximum events per transaction"),
         WorkloadArgument.Number(
             TrainArguments.Delay,
             100,
             0,
             3_600_000,
-            "pause at the start of a cycle, ms, 25 % more or less"
+            "think time before each cycle in ms, with 25% jitter"
         ),
         WorkloadArgument.Flag(
             TrainArguments.SkipLocked,
-            "process events that no other client has locked; if false, clients wait for each other's events",
+            "skip events that another client has locked; if false, clients wait for the locks",
             whenMissing: true
         ),
         WorkloadArgument.Flag(
             WorkloadArgument.TransactionPooling,
-            "through a pooler that gives a server to each transaction: no prepared statements"
+            "disable prepared statements, for a pooler in transaction mode"
         ),
     ];
 
@@ -45,7 +45,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             DefaultEvents,
             0,
             100_000_000,
-            "events to begin with, half of them PENDING and half PROCESSING"
+            "initial number of events, half PENDING and half PROCESSING"
         ),
         TableInitializer.Fresh,
     ];
@@ -78,10 +78,10 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         var most = arguments.Int(TrainArguments.MaxBatchSize);
         if (least > most)
             throw new WorkloadInputException(
-                $"argument {TrainArguments.MinBatchSize}: {least} is more than {TrainArguments.MaxBatchSize}, {most}"
+                $"argument {TrainArguments.MinBatchSize}: {least} exceeds {TrainArguments.MaxBatchSize} ({most})"
             );
 
-        // Whatever is missing is found here, and not by a thousand clients.
+        // Report a missing table once here, instead of from a thousand clients.
         await connection.RunAsync(
             $"SELECT count(*) FROM (SELECT 1 FROM {variant.Table}, {variant.Archive}, {variant.Ledger} LIMIT 0) AS found",
             cancellation
