@@ -83,7 +83,7 @@ internal static class BenchTable
             console.WriteLine(
                 $"dcp / {ratio.Peer}, {Where(ratio.Mode, ratio.Clients)}: CPU per transaction {ratio.Cpu.Format("0.00")}, "
                     + $"throughput {ratio.Throughput.Format("0.00")}"
-                    + (ratio.TotalCpu is { } total ? $", CPU including the database {total.Format("0.00")}" : "")
+                    + (ratio.TotalCpu is { } total ? $", CPU with the database's {total.Format("0.00")}" : "")
             );
         }
 

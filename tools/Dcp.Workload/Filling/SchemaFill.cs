@@ -122,7 +122,7 @@ internal static class SchemaFill
         {
             if (!tables.Any(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
                 throw new WorkloadInputException(
-                    $"--rows: unknown table '{name}'; available: {string.Join(", ", tables.Select(table => table.Name))}"
+                    $"--rows: unknown table '{name}'; tables: {string.Join(", ", tables.Select(table => table.Name))}"
                 );
         }
 

@@ -140,8 +140,8 @@ internal abstract class TableInitializer(
         if (others.Length > 0)
         {
             throw new WorkloadInputException(
-                $"table {string.Join(", ", others)} already exists and was not created by this workload: "
-                    + "drop it, or use another database"
+                $"table {string.Join(", ", others)} already exists and was not created by "
+                    + "this workload: drop it, or use another database"
             );
         }
     }

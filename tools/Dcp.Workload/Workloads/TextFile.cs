@@ -48,7 +48,7 @@ internal static class TextFile
         }
         catch (DecoderFallbackException e)
         {
-            var wrong = e.BytesUnknown is { Length: > 0 } unknown ? $"the byte 0x{unknown[0]:X2}" : "an incomplete character";
+            var wrong = e.BytesUnknown is { Length: > 0 } unknown ? $"the byte 0x{unknown[0]:X2}" : "half a character";
             throw Refuse(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), wrong);
         }
     }

@@ -34,7 +34,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
             .FirstOrDefault(same => same.Count() > 1 || same.Key.StartsWith("__", StringComparison.Ordinal));
         if (taken is not null)
             throw new WorkloadInputException(
-                $"{taken.Last().Path}: the name '{taken.Key}' is already taken; transactions are named after their files"
+                $"{taken.Last().Path}: the name '{taken.Key}' is already taken; transactions are named after files"
             );
         return choices.Any(choice => choice.Weight > 0)
             ? choices

@@ -23,6 +23,7 @@ internal sealed class ScriptContext(Random random)
         _variables.TryGetValue(name, out var value)
             ? value
             : throw new ScriptException(
-                $"variable :{name} is not set; available: {string.Join(", ", _variables.Keys.Order().Select(v => ":" + v))}"
+                $"variable :{name} is not set; available: "
+                    + $"{string.Join(", ", _variables.Keys.Order().Select(v => ":" + v))}"
             );
 }
