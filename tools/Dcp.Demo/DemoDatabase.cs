@@ -5,7 +5,7 @@ using Dcp.Workload.Database;
 namespace Dcp.Demo;
 
 /// <summary>
-/// Chooses the demo's database: the one that the user named, else a <c>cockroach</c> on the PATH, else the machine's
+/// Chooses the demo's database: the one that the user named, otherwise a <c>cockroach</c> on the PATH, otherwise
 /// PostgreSQL.
 /// </summary>
 internal static class DemoDatabase
@@ -13,9 +13,9 @@ internal static class DemoDatabase
     public const string Cockroach = "cockroach";
     public const string Postgres = "postgres";
 
-    /// <param name="tell">Gets a message when PostgreSQL must be downloaded first.</param>
-    /// <exception cref="WorkloadInputException">The name or the URI is not one.</exception>
-    /// <exception cref="DatabaseUnavailableException">There is none, or it does not start.</exception>
+    /// <param name="tell">Receives a message if PostgreSQL must be downloaded first.</param>
+    /// <exception cref="WorkloadInputException">The name or the URI is invalid.</exception>
+    /// <exception cref="DatabaseUnavailableException">No database is available, or it does not start.</exception>
     public static async Task<IWorkloadDatabase> StartAsync(
         DemoOptions options,
         Action<string> tell,
@@ -24,14 +24,14 @@ internal static class DemoDatabase
     {
         if (options.Binary is not null && options.Database != Cockroach)
             throw new WorkloadInputException(
-                $"--binary names a program for --database {Cockroach}, and for nothing else"
+                $"--binary can only be used with --database {Cockroach}"
             );
         if (options.Database is { } text and not Cockroach and not Postgres)
         {
             return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "postgresql" or "postgres"
                 ? new ExternalDatabase(uri)
                 : throw new WorkloadInputException(
-                    $"--database: {Cockroach}, {Postgres}, or a URI like postgresql://user:password@host:5432/database is needed"
+                    $"--database must be {Postgres}, {Cockroach}, or a URI like postgresql://user:password@host:5432/db"
                 );
         }
 
@@ -41,7 +41,7 @@ internal static class DemoDatabase
         ScratchPostgresOptions postgres = new() { MaxConnections = options.MostConnections };
         if (!PostgresPrograms.AreThere)
         {
-            tell($"none is here; it is fetched into {OwnPostgres.Folder}, and not installed");
+            tell($"not found, downloading it to {OwnPostgres.Folder} (nothing is installed)");
             try
             {
                 _ = await OwnPostgres.FetchAsync(cancellation);
@@ -49,7 +49,7 @@ internal static class DemoDatabase
             catch (DatabaseUnavailableException e)
             {
                 throw new DatabaseUnavailableException(
-                    $"{e.Message} Or name a database that is there: dcp demo --database URI.",
+                    $"{e.Message} Or use an existing database: dcp demo --database URI.",
                     e
                 );
             }
@@ -58,7 +58,7 @@ internal static class DemoDatabase
         return await ScratchPostgres.StartAsync(postgres, cancellation);
     }
 
-    /// <summary>The program; null when none was asked for and none is there.</summary>
+    /// <summary>The path of <c>cockroach</c>; null if it was neither requested nor found.</summary>
     private static string? Find(DemoOptions options)
     {
         if (options.Binary is { } named)
@@ -68,8 +68,8 @@ internal static class DemoDatabase
         var found = PostgresPrograms.FindOnPath("cockroach");
         return found is null && options.Database == Cockroach
             ? throw new DatabaseUnavailableException(
-                "There is no program 'cockroach' on the PATH. Download CockroachDB (one file, no installation) and name it: "
-                    + "dcp demo --database cockroach --binary PATH. With --database postgres the demo needs none."
+                "'cockroach' was not found on the PATH. Download the CockroachDB binary and pass its path: "
+                    + "dcp demo --database cockroach --binary PATH. Or use --database postgres."
             )
             : found;
     }

@@ -1,28 +1,26 @@
 namespace Dcp.Demo;
 
-/// <summary>Options of a demo, with the defaults of its two sizes.</summary>
+/// <summary>The demo's options. The defaults are in <see cref="DemoSize"/>.</summary>
 internal sealed record DemoOptions
 {
     public required int Connections { get; init; }
 
-    /// <summary>Servers in dcp's pool.</summary>
+    /// <summary>Server connections in dcp's pool.</summary>
     public required int PoolSize { get; init; }
 
     /// <summary>Worker processes.</summary>
     public required int Workers { get; init; }
 
-    /// <summary>Runs of each target.</summary>
+    /// <summary>Runs per target.</summary>
     public required int Rounds { get; init; }
 
-    /// <summary>Length of a run; other times are scaled with it.</summary>
+    /// <summary>Duration of a run. Other durations are derived from it.</summary>
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>
-    /// Cycles of each run that compares, over all connections, in place of its length; null for none.
-    /// </summary>
+    /// <summary>Total cycles in each comparison run, instead of a duration; null to use the duration.</summary>
     public long? Iterations { get; init; }
 
-    /// <summary>Numbers of clients over which throughput and latency are drawn.</summary>
+    /// <summary>The numbers of clients for the throughput and latency curves.</summary>
     public required IReadOnlyList<int> Steps { get; init; }
 
     public required long Flights { get; init; }
@@ -38,10 +36,10 @@ internal sealed record DemoOptions
     /// <summary>Path of <c>cockroach</c>; null for the one on the PATH.</summary>
     public string? Binary { get; init; }
 
-    /// <summary>The most clients that any run has.</summary>
+    /// <summary>The largest number of clients in any run.</summary>
     public int MostConnections => Steps.Append(Connections).Max();
 
-    /// <summary>The command line that gives this demo again, every default spelt out; no secret is in it.</summary>
+    /// <summary>The command line that repeats this demo, with all defaults spelled out and no passwords.</summary>
     public string Command =>
         $"dcp demo --connections {Connections} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds} --duration {Duration.TotalSeconds}"
         + $"{(Iterations is { } cycles ? $" --iterations {cycles}" : "")} --steps {string.Join(',', Steps)} --flights {Flights}"
@@ -53,8 +51,8 @@ internal sealed record DemoOptions
 }
 
 /// <summary>Default number and length of a demo's runs.</summary>
-/// <param name="Seconds">Length of a run.</param>
-/// <param name="Steps">Numbers of clients over which throughput and latency are drawn.</param>
+/// <param name="Seconds">Duration of a run.</param>
+/// <param name="Steps">The numbers of clients for the throughput and latency curves.</param>
 internal sealed record DemoSize(
     int Connections,
     int Workers,
@@ -64,9 +62,9 @@ internal sealed record DemoSize(
     int Flights
 )
 {
-    /// <summary>Made for two and a half minutes on two cores that do nothing else.</summary>
+    /// <summary>Takes about two and a half minutes on two idle cores.</summary>
     public static DemoSize Full { get; } = new(1024, 4, 3, 5, [4, 64, 1024], 100_000);
 
-    /// <summary>For a good minute.</summary>
+    /// <summary>Takes a little over a minute.</summary>
     public static DemoSize Quick { get; } = new(256, 2, 2, 3, [4, 32, 256], 100_000);
 }

@@ -3,16 +3,18 @@ using Dcp.Workload.Running;
 
 namespace Dcp.Demo;
 
-/// <summary>A part of the demo: one kind of work, done directly and through dcp.</summary>
-/// <param name="Name">In the names of its runs; empty for the comparison itself.</param>
+/// <summary>A part of the demo: one kind of work, run directly and through dcp.</summary>
+/// <param name="Name">Used in run names; empty for the main comparison.</param>
 /// <param name="Title">Description for the progress display.</param>
-/// <param name="HasControl">Whether the first round runs directly twice, to see how much equal runs differ.</param>
+/// <param name="HasControl">True if the first round repeats the direct run to measure run-to-run variation.</param>
 internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasControl, RunOptions Work)
 {
-    /// <summary>Every run begins with new data, because these runs are compared to the last percent.</summary>
+    /// <summary>
+    /// Each run of the main comparison starts with fresh data, because small differences matter there.
+    /// </summary>
     public bool IsFresh => Name.Length == 0;
 
-    /// <summary>Every update of the flights off, and one read by id in each cycle, without a pause.</summary>
+    /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
     private static readonly Dictionary<string, string> TinyReads = new()
     {
         ["schedule_freq"] = "0",
@@ -27,8 +29,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
     };
 
     /// <summary>
-    /// As most applications: single flights are read, searched and changed, and now and then a batch. No pause, so
-    /// that all clients want something at any time.
+    /// A typical application mix: lookups, searches and updates of single flights, and an occasional batch. There is no
+    /// think time, so every client is always busy.
     /// </summary>
     private static readonly Dictionary<string, string> Mix = new()
     {
@@ -39,10 +41,10 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         ["delay"] = "0",
     };
 
-    /// <summary>From three rounds on, these are equal runs enough to see what chance does.</summary>
+    /// <summary>With three or more rounds, the rounds themselves show the run-to-run variation.</summary>
     private static bool NeedsControl(DemoOptions options) => options.Rounds < 3;
 
-    /// <summary>The same clients directly and through dcp, in rounds, each beginning with another.</summary>
+    /// <summary>The same clients directly and through dcp. The order of the targets rotates between rounds.</summary>
     public static DemoPart Comparison(DemoOptions options) =>
         new(
             "",
@@ -59,7 +61,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             }
         );
 
-    /// <summary>More and more clients. The comparison is a point of their curve, and is not run again.</summary>
+    /// <summary>Increasing numbers of clients. The main comparison supplies one point and is not repeated.</summary>
     public static DemoPart Clients(DemoOptions options) =>
         new(
             "clients",
@@ -78,16 +80,16 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             }
         );
 
-    /// <summary>Few clients and the smallest statement: here the way through a pooler costs most.</summary>
+    /// <summary>Few clients and the smallest statement, where a pooler's overhead is most visible.</summary>
     public static DemoPart Tiny(DemoOptions options) =>
         new(
             "tiny",
-            "Where pooling costs",
+            "Pooling overhead",
             options.Rounds,
             options.Rounds > 1 && NeedsControl(options),
             Levels(options, [options.Steps.Min()]) with
             {
-                Title = "Where pooling costs: few clients, tiny reads",
+                Title = "Pooling overhead: few clients, single-row reads",
                 Arguments = TinyReads,
                 Duration = options.Duration / 4,
                 WarmUp = options.Duration / 12,
@@ -119,7 +121,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         {
             Steps = steps,
 
-            // A process for a few clients does nothing but take CPU from the database.
+            // With few clients, extra worker processes would only take CPU from the database.
             Workers = steps.Max() < 64 ? 1 : options.Workers,
             Duration = options.Duration / 2,
             WarmUp = options.Duration / 6,
@@ -132,12 +134,10 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             Uri = "",
             Workers = options.Workers,
 
-            // The same work in all runs: a pool that gives a server to each transaction cannot be relied on for
-            // prepared statements.
+            // Keeps the work the same in all runs, since not every transaction pooler supports prepared statements.
             Prepare = false,
         };
 
-    /// <summary>Name of a run of this part.</summary>
     public string RunName(bool isManaged, bool isControl, int round)
     {
         var target = isManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget;

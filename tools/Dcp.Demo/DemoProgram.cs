@@ -11,8 +11,8 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Demo;
 
 /// <summary>
-/// The main job: a database, data in it, the same work directly and through dcp, in rounds; then by number of clients,
-/// with tiny reads, and at a fixed rate. Everything that it starts ends with <see cref="RunAsync"/>, however that ends.
+/// Runs the demo: starts a database, loads data, and runs each part directly and through dcp. Every process that it
+/// starts is stopped when <see cref="RunAsync"/> returns or throws.
 /// </summary>
 internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay display, TimeProvider time)
 {
@@ -21,19 +21,19 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private readonly int _seed = Random.Shared.Next(1_000_000_000);
     private readonly List<RunResult> _results = [];
 
-    /// <summary>The name belongs to a run of a demo, of this version or an earlier one.</summary>
+    /// <summary>True if this or an earlier version of the demo gives a run this name.</summary>
     public static bool IsRunName(string name) => RunNames().IsMatch(name);
 
-    /// <summary>Looks at the options before a database is started for them.</summary>
-    /// <exception cref="WorkloadInputException">One is wrong.</exception>
+    /// <summary>Validates the options before a database is started.</summary>
+    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
     public static void Check(DemoOptions options)
     {
         foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.Clients(options)])
             RunPlan.Check(part.Work with { Uri = "postgresql://demo" });
     }
 
-    /// <returns>All runs, in their order.</returns>
-    /// <exception cref="WorkloadInputException">An option is wrong.</exception>
+    /// <returns>All runs, in the order in which they ran.</returns>
+    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
     /// <exception cref="WorkloadFailedException">The database or a worker failed.</exception>
     /// <exception cref="DatabaseUnavailableException">There is no database.</exception>
     public async Task<IReadOnlyList<RunResult>> RunAsync(CancellationToken cancellation)
@@ -78,12 +78,12 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         step.End($"{options.Flights:#,0} flights in {took.TotalSeconds:0.0} s");
     }
 
-    /// <summary>Runs a part in rounds, each of which begins with another target.</summary>
+    /// <summary>Runs a part in rounds, rotating the order of the targets.</summary>
     private async Task RunPartAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
     {
         for (var round = 1; round <= part.Rounds; round++)
         {
-            // The rounds themselves are equal runs too: one more of them, right after another, is control enough.
+            // The rounds also show run-to-run variation, so one control run is enough.
             (bool IsManaged, bool IsControl)[] targets =
                 part.HasControl && round == 1
                     ? [(false, false), (true, false), (false, true)]
@@ -101,8 +101,8 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 };
                 var where =
                     isManaged ? "through dcp"
-                    : isControl ? "directly again"
-                    : "directly";
+                    : isControl ? "direct again"
+                    : "direct";
                 var title = part.Rounds == 1 ? $"{part.Title}, {where}" : $"{part.Title}, round {round}, {where}";
                 _results.Add(await RunOneAsync(title, work, database, isManaged, part.IsFresh, cancellation));
             }
@@ -131,7 +131,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                     Target = turn.IsManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
                     Seed = _seed + 1,
                 };
-                var title = $"{part.Title}, {(turn.IsManaged ? "through dcp" : "directly")}";
+                var title = $"{part.Title}, {(turn.IsManaged ? "through dcp" : "direct")}";
                 try
                 {
                     turn.Levels.Add(
@@ -148,7 +148,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         _results.AddRange(turns.Select(turn => LevelMerge.Merge(turn.Levels, part.Work.Steps, turn.Failure)));
     }
 
-    /// <summary>Each managed run has a pool of its own: its servers are as new as direct connections.</summary>
+    /// <summary>Each pooled run starts a new pooler, so its server connections are as fresh as direct ones.</summary>
     private async Task<RunResult> RunOneAsync(
         string title,
         RunOptions work,
@@ -159,7 +159,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     )
     {
         var step = display.Begin(title);
-        step.Report(0, "settling the database");
+        step.Report(0, "preparing the database");
         if (isFresh && database is ScratchPostgres own)
             await own.RestoreAsync(cancellation);
         else if (isFresh)

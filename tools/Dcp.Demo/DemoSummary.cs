@@ -5,10 +5,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Demo;
 
-/// <summary>
-/// Text at the end of a demo: the result first, then its conditions and caveats, then the other parts. The figures are
-/// in the report.
-/// </summary>
+/// <summary>The text printed at the end of a demo: the main result, its caveats, then the other parts.</summary>
 internal static class DemoSummary
 {
     public static string Format(IReadOnlyList<RunResult> runs, int width)

@@ -1,15 +1,15 @@
 namespace Dcp.Demo;
 
-/// <summary>Shows how far a demo is.</summary>
+/// <summary>Displays the demo's progress.</summary>
 internal interface IDemoDisplay
 {
-    /// <summary>Shows what <paramref name="work"/> does, until it ends one way or the other.</summary>
+    /// <summary>Displays the progress of <paramref name="work"/> until it completes or fails.</summary>
     Task RunAsync(Func<Task> work);
 
-    /// <summary>Says something that stays, between steps; used inside <see cref="RunAsync"/>.</summary>
+    /// <summary>Prints a permanent line between steps. Call it only during <see cref="RunAsync"/>.</summary>
     void Say(string text);
 
-    /// <summary>Begins a step; used inside <see cref="RunAsync"/>.</summary>
+    /// <summary>Begins a step. Call it only during <see cref="RunAsync"/>.</summary>
     IDemoStep Begin(string title);
 }
 

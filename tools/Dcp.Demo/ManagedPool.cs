@@ -7,10 +7,7 @@ using Npgsql;
 
 namespace Dcp.Demo;
 
-/// <summary>
-/// This program as a pooler in a process of its own, in front of the demo's database: <c>dcp serve</c> with a file made
-/// for it.
-/// </summary>
+/// <summary>A <c>dcp serve</c> child process in front of the demo's database, with a generated configuration.</summary>
 internal sealed class ManagedPool : IAsyncDisposable
 {
     private const string ConsoleUser = "dcp_demo";
@@ -25,7 +22,7 @@ internal sealed class ManagedPool : IAsyncDisposable
         ConsoleUri = consoleUri;
     }
 
-    /// <summary>The database, through the pool.</summary>
+    /// <summary>Connects to the database through the pooler.</summary>
     public Uri Uri { get; }
 
     public Uri ConsoleUri { get; }
@@ -104,7 +101,7 @@ internal sealed class ManagedPool : IAsyncDisposable
         await using var connection = await DatabaseReadiness.WaitAsync(source, _process, "dcp serve", cancellation);
     }
 
-    /// <summary>The nodes of a cluster of the demo's own tell over HTTP whether they are ready.</summary>
+    /// <summary>A CockroachDB cluster that the demo started gets HTTP health checks.</summary>
     private static string Flavor(IWorkloadDatabase database) =>
         database is ScratchCockroach { HttpUris: [var first, ..] }
             ? $" flavor=cockroachdb check=https://:{first.Port}/health?ready=1"

@@ -6,8 +6,8 @@ using Dcp.Workload.Results;
 namespace Dcp.Demo;
 
 /// <summary>
-/// Directory for a demo's results. Nothing is written before the end, so an interrupted demo leaves no directory, or
-/// leaves the last demo's directory as it was. Files that are not a demo's are never changed.
+/// The directory for the demo's results. Nothing is written until the end, so an interrupted demo leaves the previous
+/// results intact. Files that the demo did not create are never changed.
 /// </summary>
 internal sealed class OutputDirectory
 {
@@ -15,12 +15,12 @@ internal sealed class OutputDirectory
 
     private OutputDirectory(string path) => _path = path;
 
-    /// <exception cref="WorkloadInputException">Something else is in its place.</exception>
-    /// <exception cref="WorkloadFailedException">Nothing can be written there.</exception>
+    /// <exception cref="WorkloadInputException">The path is a file, or contains unrelated files.</exception>
+    /// <exception cref="WorkloadFailedException">The directory is not writable.</exception>
     public static OutputDirectory Check(string path)
     {
         if (File.Exists(path))
-            throw new WorkloadInputException($"--out {path}: a file of that name is in the way");
+            throw new WorkloadInputException($"--out {path}: exists and is not a directory");
         var foreign = Directory.Exists(path)
             ? Directory
                 .EnumerateFileSystemEntries(path)
@@ -29,13 +29,13 @@ internal sealed class OutputDirectory
             : null;
         if (foreign is not null)
             throw new WorkloadInputException(
-                $"--out {path}: '{foreign}' in it is not a demo's; name a new or empty directory"
+                $"--out {path}: '{foreign}' was not created by the demo; use a new or empty directory"
             );
         RequireWritable(path);
         return new OutputDirectory(path);
     }
 
-    /// <summary>Writes the results and the report made from them; gives the report's path.</summary>
+    /// <summary>Writes the results and the report, and returns the report's path.</summary>
     /// <exception cref="WorkloadFailedException">The directory cannot be written.</exception>
     public string Write(params IReadOnlyList<RunResult> results)
     {
@@ -45,7 +45,7 @@ internal sealed class OutputDirectory
             foreach (var result in results)
                 RunResultFile.Write(RunResultFile.PathFor(_path, result.RunName), result);
 
-            // A run of the last demo that this one had not would get into its report.
+            // Leftover runs of the previous demo would otherwise appear in this report.
             HashSet<string> written = [.. results.Select(result => result.RunName + RunResultFile.Extension)];
             foreach (var old in Directory.EnumerateFiles(_path).Where(file => IsRun(Path.GetFileName(file))).ToArray())
             {
@@ -66,7 +66,7 @@ internal sealed class OutputDirectory
         && DemoProgram.IsRunName(file[..^RunResultFile.Extension.Length]);
 
     /// <summary>
-    /// Tries it, and leaves nothing: a demo of two minutes is not to end with what could have been known at its start.
+    /// Tests write access and cleans up, so that the demo fails at the start instead of minutes later.
     /// </summary>
     private static void RequireWritable(string path)
     {
@@ -99,7 +99,7 @@ internal sealed class OutputDirectory
 
     private static WorkloadFailedException Failed(string path, Exception e) =>
         new(
-            $"--out {path} cannot be written: {e switch { UnauthorizedAccessException => "permission denied", DirectoryNotFoundException or FileNotFoundException => "no directory can be made there", _ => e.Message }}",
+            $"--out {path} cannot be written: {e switch { UnauthorizedAccessException => "permission denied", DirectoryNotFoundException or FileNotFoundException => "cannot create the directory", _ => e.Message }}",
             e
         );
 }

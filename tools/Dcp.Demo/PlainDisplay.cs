@@ -1,6 +1,6 @@
 namespace Dcp.Demo;
 
-/// <summary>One line a step's beginning and end, and one every five seconds between: for logs and pipes.</summary>
+/// <summary>Progress for logs and pipes: a line at most every five seconds, and one when a step ends.</summary>
 internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemoDisplay
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);

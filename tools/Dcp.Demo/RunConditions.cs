@@ -13,8 +13,8 @@ internal static class RunConditions
         {
             ["command"] = options.Command,
             ["flights"] = $"{options.Flights}",
-            ["program"] = RuntimeFeature.IsDynamicCodeCompiled ? "quick build, compiled while it runs" : "native",
-            ["host"] = HostDescription.Read() + "; clients, dcp and database all on it",
+            ["program"] = RuntimeFeature.IsDynamicCodeCompiled ? "quick build (JIT-compiled)" : "native",
+            ["host"] = HostDescription.Read() + "; shared by the clients, dcp and the database",
         };
         if (isManaged)
         {

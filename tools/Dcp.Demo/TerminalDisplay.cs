@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Dcp.Demo;
 
-/// <summary>A bar a step, on a terminal.</summary>
+/// <summary>Progress for a terminal, with a bar for each step.</summary>
 internal sealed class TerminalDisplay(IAnsiConsole console) : IDemoDisplay
 {
     private ProgressContext? _context;
@@ -26,7 +26,7 @@ internal sealed class TerminalDisplay(IAnsiConsole console) : IDemoDisplay
     public void Say(string text) => console.WriteLine(text);
 
     public IDemoStep Begin(string title) =>
-        new Step((_context ?? throw new InvalidOperationException("Nothing is being shown.")).AddTask(title), title);
+        new Step((_context ?? throw new InvalidOperationException("No display is running.")).AddTask(title), title);
 
     private sealed class Step : IDemoStep
     {

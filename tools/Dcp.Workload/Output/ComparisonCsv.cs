@@ -4,7 +4,7 @@ using Dcp.Workload.Running.Comparing;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>A comparison as CSV: a line for each figure, latencies in ms.</summary>
+/// <summary>A comparison as CSV, with a line for each measurement. Latencies are in milliseconds.</summary>
 internal static class ComparisonCsv
 {
     private const string Header = "target,rounds,operation,figure,median,low,high,improvement_percent";

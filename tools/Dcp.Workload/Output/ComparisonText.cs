@@ -6,8 +6,7 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Output;
 
 /// <summary>
-/// Output of a comparison: failures and findings, then a table for each kind of latency, by operation, and one of the
-/// targets.
+/// A comparison as text: failures and findings, a table of the targets, and a table for each latency statistic.
 /// </summary>
 internal static class ComparisonText
 {
@@ -19,7 +18,7 @@ internal static class ComparisonText
         ("max", o => o.MaxMs),
     ];
 
-    /// <param name="width">Of the terminal, for sentences.</param>
+    /// <param name="width">Terminal width, for wrapping.</param>
     public static string Format(ComparisonResult result, int width)
     {
         var rounds = result.Rounds == 1 ? "one round" : $"median (lowest–highest) of {result.Rounds} rounds";
@@ -41,12 +40,12 @@ internal static class ComparisonText
         return string.Join('\n', parts);
     }
 
-    /// <summary>A line about a run that ended.</summary>
+    /// <summary>Summarizes a finished run in one line.</summary>
     public static string Describe(ComparedRun run)
     {
         if (run.Result is null)
             return $"{run.Label}: {run.Failure}";
-        var partial = run.Failure is null ? "" : $" (in no figure: {run.Failure})";
+        var partial = run.Failure is null ? "" : $" (excluded from the results: {run.Failure})";
         var result = run.Result;
         var cycle = result.Operations.First(o => o.Id == OperationNames.Cycle);
         var errors = result.Errors.Sum(e => e.Count);
@@ -87,7 +86,8 @@ internal static class ComparisonText
     private static IEnumerable<string> Levels(ComparisonResult result, string rounds, int width)
     {
         yield return $">>> cycles/s by number of clients: {rounds}\n{Table(t => t.CyclesPerSecond, c => c.OfAmount())}";
-        yield return $">>> p99 of a cycle (ms) by number of clients: {rounds}\n{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.OfTime())}";
+        yield return $">>> p99 cycle latency (ms) by number of clients: {rounds}\n"
+            + $"{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.OfTime())}";
 
         string Table(Func<TargetFigures, Measured?> figure, Func<Change, string> words) =>
             OutlineTable.Format(
@@ -107,7 +107,7 @@ internal static class ComparisonText
 
     private static string Operations(ComparisonResult result, Func<OperationFigures, Measured> figure, int width)
     {
-        // The first target may have no figures, where the others have.
+        // The baseline may have no results even though other targets do.
         string[] ids = [.. result.Targets.SelectMany(t => t.Operations).Select(o => o.Id).Distinct()];
         return OutlineTable.Format(
             Columns(result, "Operation"),

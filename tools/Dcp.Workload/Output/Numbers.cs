@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>
-/// Numbers as tables and reports print them: invariant, thousands separated by commas as in the seed's tables.
-/// </summary>
+/// <summary>Formats numbers for tables and reports: invariant culture, with commas as thousands separators.</summary>
 internal static class Numbers
 {
     private static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
@@ -15,7 +13,7 @@ internal static class Numbers
     public static string Decimals(double value) => value.ToString("N2", Culture);
 
     /// <summary>
-    /// About three digits that count: <c>0.42</c>, <c>4.2</c>, <c>42.1</c>, <c>421</c>, <c>4,210</c>.
+    /// Rounds to two or three significant digits, or to a whole number: <c>0.42</c>, <c>42.1</c>, <c>4,210</c>.
     /// </summary>
     public static string Short(double value) =>
         Math.Abs(value) switch
@@ -30,16 +28,15 @@ internal static class Numbers
     public static string Count(double value, string noun, string? plural = null) =>
         $"{Whole(value)} {(Whole(value) == "1" ? noun : plural ?? noun + "s")}";
 
-    /// <summary>A latency for people: milliseconds below ten seconds, seconds above.</summary>
+    /// <summary>Milliseconds below ten seconds, otherwise seconds.</summary>
     public static string Latency(double ms) => ms < 10_000 ? $"{Short(ms)} ms" : $"{Short(ms / 1000)} s";
 
-    /// <summary>A latency in a sentence to remember: seconds from one second on.</summary>
+    /// <summary>A rounded latency for headlines: milliseconds below one second, otherwise seconds.</summary>
     public static string Wait(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Short(ms / 1000)} s";
 
-    /// <summary>With a capital letter, for the start of a sentence.</summary>
+    /// <summary>Capitalizes the first letter.</summary>
     public static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
-    /// <summary>A length of time for people.</summary>
     public static string Duration(TimeSpan time) =>
         time.TotalSeconds < 120 ? $"{Short(time.TotalSeconds)} s" : $"{(int)time.TotalMinutes} min {time.Seconds} s";
 

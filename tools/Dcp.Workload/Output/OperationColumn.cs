@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Dcp.Workload.Output;
 
 /// <summary>
-/// The columns that dbworkload has for an operation, in its order, with their names in tables and in CSV; listed only
-/// here. A summary omits the columns that describe a period.
+/// The single definition of dbworkload's per-operation columns, with their order and their names in tables and CSV. A
+/// summary omits the per-period columns.
 /// </summary>
 internal sealed class OperationColumn
 {
@@ -18,7 +18,7 @@ internal sealed class OperationColumn
         _value = value;
     }
 
-    /// <summary>Every column of the CSV file; the first is in no table.</summary>
+    /// <summary>All CSV columns. The first one does not appear in tables.</summary>
     public static IReadOnlyList<OperationColumn> All { get; } =
     [
         new(null, "ts", r => r.Timestamp),
@@ -37,10 +37,8 @@ internal sealed class OperationColumn
         new("max(ms)", "max_ms", r => r.MaxMs),
     ];
 
-    /// <summary>Those of the periodic table.</summary>
     public static IReadOnlyList<OperationColumn> Periodic { get; } = [.. All.Where(c => c.Heading is not null)];
 
-    /// <summary>Those of a summary.</summary>
     public static IReadOnlyList<OperationColumn> Summary { get; } = [.. Periodic.Where(c => !c.IsPeriods)];
 
     public string? Heading { get; }
@@ -51,7 +49,7 @@ internal sealed class OperationColumn
 
     private bool IsPeriods { get; }
 
-    /// <summary>For people: thousands separated, two decimals where there are any.</summary>
+    /// <summary>Formats a table cell, with thousands separators and two decimals for fractional values.</summary>
     public string Cell(PeriodRow row) => Format(row, "N0", "N2");
 
     public string Csv(PeriodRow row) => Format(row, "F0", "F2");

@@ -2,7 +2,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>A table of operations in dbworkload's form.</summary>
+/// <summary>A table of operations in dbworkload's format.</summary>
 internal static class OperationTable
 {
     // Columns that a narrow terminal omits, the least important first.
@@ -18,7 +18,7 @@ internal static class OperationTable
         "tot_ops",
     ];
 
-    /// <param name="width">Of the terminal, to which columns are left out; null for no limit.</param>
+    /// <param name="width">Terminal width; columns are dropped to fit. Null for no limit.</param>
     public static string Format(IReadOnlyList<OperationColumn> columns, IEnumerable<PeriodRow> rows, int? width = null)
     {
         PeriodRow[] all = [.. rows];

@@ -4,16 +4,15 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Output;
 
 /// <summary>
-/// A table with a frame, as dbworkload prints it (Python's tabulate, <c>simple_outline</c>): a column is two wider than
-/// its heading, or as wide as its widest cell.
+/// A bordered table as dbworkload prints it (<c>simple_outline</c> in Python's tabulate). A column is two characters
+/// wider than its heading, or as wide as its widest cell.
 /// </summary>
 internal static class OutlineTable
 {
     private const int HeadingPadding = 2;
 
     /// <param name="width">
-    /// Of the terminal: a wider table becomes several, each with the first column and those of the others that fit.
-    /// Null for no limit.
+    /// Terminal width; null for no limit. A wider table is split into several, each repeating the first column.
     /// </param>
     public static string Format(
         IReadOnlyList<Column> columns,

@@ -6,9 +6,9 @@ namespace Dcp.Workload.Output;
 /// One operation in one period of a run: a row of the periodic table, of the CSV file and of the summary.
 /// </summary>
 /// <param name="Timestamp">End of the period, in Unix seconds.</param>
-/// <param name="Elapsed">Since the run's start.</param>
+/// <param name="Elapsed">Time since the start of the run.</param>
 /// <param name="Threads">Connections that were open.</param>
-/// <param name="MeanMs">Mean of the period, as are the percentiles and the maximum.</param>
+/// <param name="MeanMs">Covers this period only, as do the percentiles and the maximum.</param>
 internal sealed record PeriodRow(
     long Timestamp,
     TimeSpan Elapsed,
@@ -55,7 +55,7 @@ internal sealed record PeriodRow(
             period.MaxMs
         );
 
-    /// <summary>A whole run as one period, without a time of day.</summary>
+    /// <summary>A whole run as one period, without a timestamp.</summary>
     public static PeriodRow OfRun(OperationResult operation, TimeSpan elapsed) =>
         Of(operation, operation.Count, operation.Threads, DateTimeOffset.UnixEpoch, elapsed, elapsed);
 

@@ -3,18 +3,20 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>A run's summary for a terminal: a description of the run, and its figures in columns that fit.</summary>
+/// <summary>A run's summary for a terminal, with as many columns as fit.</summary>
 internal static class RunBrief
 {
-    // Empty or usual values say nothing.
+    // Options with these values are not worth showing.
     private static readonly string[] Usual = ["", "0", "true"];
 
     public static string Format(RunResult result, int width)
     {
         var elapsed = result.EndTime - result.StartTime;
         var heading =
-            $"{result.RunName}: {result.Workload} on {result.Target} ({result.ServerVersion}) for {Numbers.Duration(elapsed)}, "
-            + $"{Numbers.Count(result.Connections, "connection")} of {Numbers.Count(result.Workers, "process", "processes")}.";
+            $"{result.RunName}: {result.Workload} on {result.Target} ({result.ServerVersion}) "
+            + $"for {Numbers.Duration(elapsed)}, "
+            + $"{Numbers.Count(result.Connections, "connection")} "
+            + $"from {Numbers.Count(result.Workers, "process", "processes")}.";
         var operations = OperationTable.Format(
             OperationColumn.Summary,
             result.Operations.Select(operation => PeriodRow.OfRun(operation, elapsed)),

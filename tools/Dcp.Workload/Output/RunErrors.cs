@@ -4,18 +4,18 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Output;
 
 /// <summary>
-/// Lists a run's errors. They come before all figures, which only describe the operations that succeeded.
+/// Lists a run's errors. They are printed first, because the statistics cover only successful operations.
 /// </summary>
 internal static class RunErrors
 {
     /// <summary>Empty when nothing failed.</summary>
-    /// <param name="width">Of the terminal; null for no limit.</param>
+    /// <param name="width">Terminal width; null for no limit.</param>
     public static string Format(RunResult result, int? width = null)
     {
         if (result.Errors.Count == 0)
             return "";
         var heading = RunFailures.Of(result) is { AreTooMany: true } failures
-            ? $"FAILED: {failures}. The figures are those of the rest, and say little."
+            ? $"FAILED: {failures}. The results cover only successful operations and are unreliable."
             : $"Errors: {Numbers.Count(result.Errors.Sum(error => error.Count), "operation")} failed.";
         return $"{TextWidth.Wrap(heading, width ?? int.MaxValue)}\n\n{Table(result, width)}\n";
     }

@@ -5,12 +5,11 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Output;
 
 /// <summary>
-/// Figures that dbworkload's summary does not have: throughput by wall-clock time, connect times, waiting in the
-/// pooler, retries.
+/// Measurements that dbworkload's summary lacks: wall-clock throughput, connect time, pool wait and retries.
 /// </summary>
 internal static class RunMeasures
 {
-    /// <param name="width">Of the terminal; null for no limit.</param>
+    /// <param name="width">Terminal width; null for no limit.</param>
     public static string Format(RunResult result, int? width = null)
     {
         var seconds = Math.Max((result.EndTime - result.StartTime).TotalSeconds, 0.001);
@@ -26,14 +25,14 @@ internal static class RunMeasures
             ["connect time (ms)", Describe(result.Connect)],
             ["wait for a pooled server (ms)", Describe(result.PoolWait)],
             ["first cycle of each client (ms)", result.First is null ? "" : Describe(result.First)],
-            ["timers late (ms)", result.Late is null ? "" : Describe(result.Late)],
-            ["transactions left out", Numbers.Whole(result.Operations.Sum(o => o.Skipped ?? 0))],
+            ["timer delay (ms)", result.Late is null ? "" : Describe(result.Late)],
+            ["transactions skipped", Numbers.Whole(result.Operations.Sum(o => o.Skipped ?? 0))],
             ["retries", Numbers.Whole(result.Retries)],
             ["reconnects", Numbers.Whole(result.Reconnects)],
             ["errors", Numbers.Whole(result.Errors.Sum(e => e.Count))],
         ];
         if (result.Lag is not null)
-            rows.Insert(4, ["begin after due time (ms)", Describe(result.Lag)]);
+            rows.Insert(4, ["schedule lag (ms)", Describe(result.Lag)]);
         if (result.Partial is not null)
             rows.Add(["partial", result.Partial]);
         rows.RemoveAll(row => row[1].Length == 0);
@@ -48,7 +47,7 @@ internal static class RunMeasures
     private static string Describe(PoolWait? wait)
     {
         if (wait is null)
-            return "not known: no console was asked";
+            return "unknown (needs --console)";
         var mean = wait.Assignments == 0 ? 0 : wait.TotalMs / wait.Assignments;
         return $"mean {Numbers.Decimals(mean)}, {Numbers.Whole(wait.Assignments)} assignments";
     }

@@ -3,12 +3,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>
-/// The summary of a run in the form of dbworkload's, with the same names, so that results stand side by side.
-/// </summary>
+/// <summary>A run's summary in dbworkload's format and with its names, so that results are easy to compare.</summary>
 internal static class RunSummary
 {
-    /// <summary>Heading, operations and parameters, a blank line between them.</summary>
+    /// <summary>The heading, operations and parameters, separated by blank lines.</summary>
     public static string Format(RunResult result)
     {
         var elapsed = result.EndTime - result.StartTime;

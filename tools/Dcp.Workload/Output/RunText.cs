@@ -2,12 +2,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Output;
 
-/// <summary>Everything that is printed at a run's end: each level of a schedule, then the whole.</summary>
+/// <summary>The text printed at the end of a run: each level, then the totals.</summary>
 internal static class RunText
 {
-    /// <param name="width">
-    /// Of the terminal, for which the summary is in words; null for files and pipes, where it has dbworkload's form.
-    /// </param>
+    /// <param name="width">Terminal width. Null for files and pipes, which get dbworkload's format.</param>
     public static string Format(RunResult result, int? width = null)
     {
         var levels = result.Levels.Select(level =>

@@ -2,17 +2,15 @@ using Dcp.Workload.Output;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>
-/// Difference of a target's figure from that of the first target, and whether the runs are sufficient to call it one.
-/// </summary>
-/// <param name="Ratio">Median by median.</param>
-/// <param name="Low">Lower end of the ratio's 95 % interval; null with one round.</param>
+/// <summary>A target's result relative to the baseline, and whether the difference is significant.</summary>
+/// <param name="Ratio">The target's median divided by the baseline's.</param>
+/// <param name="Low">Lower bound of the ratio's 95 % confidence interval; null with one round.</param>
 public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt)
 {
-    // Smaller differences have no practical importance, and no run is so exact.
+    // Smaller differences do not matter in practice, and no run is that precise.
     private const double Least = 0.03;
 
-    /// <summary>Student's t for a 95 % interval, from one degree of freedom on.</summary>
+    /// <summary>Student's t for a 95 % confidence interval, starting at one degree of freedom.</summary>
     private static readonly double[] Quantiles =
     [
         12.706,
@@ -37,9 +35,9 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         2.086,
     ];
 
-    /// <param name="before">The first target's rounds.</param>
-    /// <param name="noise">By how much equal runs differ, 0.08 for 8 %: no difference below that is one.</param>
-    /// <param name="doubt">A reason against a comparison, regardless of the figures.</param>
+    /// <param name="before">The baseline's value in each round.</param>
+    /// <param name="noise">Run-to-run variation (0.08 is 8 %). A smaller difference is not significant.</param>
+    /// <param name="doubt">A reason not to compare that does not depend on the values.</param>
     /// <returns>Null when there is nothing to compare.</returns>
     public static Change? Of(
         IReadOnlyList<double> before,
@@ -63,7 +61,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return new Change(ratio, Math.Min(low, ratio), Math.Max(high, ratio), doubt);
     }
 
-    /// <summary>By how much equal runs differ, the highest against the lowest: 0.08 for 8 %.</summary>
+    /// <summary>Variation among identical runs, highest relative to lowest (0.08 is 8 %).</summary>
     public static double Spread(IEnumerable<double> equal) =>
         Figure.OfAll([.. equal]) is { Low: > 0 } figure ? (figure.High / figure.Low) - 1 : 0;
 
@@ -72,13 +70,13 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         : Ratio < 1 == isLessBetter ? Report.Verdict.Better
         : Report.Verdict.Worse;
 
-    /// <summary>For people, of a time: <c>58 % less time</c>, <c>3.4 times as long</c>.</summary>
+    /// <summary>Describes a change in duration: <c>58 % less time</c>, <c>3.4 times as long</c>.</summary>
     public string OfTime() => Words("time", "times as long");
 
-    /// <summary>For people, of an amount: <c>25 % more</c>, <c>2.3 times as much</c>; with its noun after it.</summary>
+    /// <summary>Describes a change in quantity: <c>25 % more</c>, <c>2.3 times as much</c>, then the noun.</summary>
     public string OfAmount(string noun = "") => Words(noun, $"times as much {noun}".TrimEnd());
 
-    /// <summary>The interval in the terms of the words above; null when there is none to show.</summary>
+    /// <summary>The confidence interval, in the unit of the description; null if there is none to show.</summary>
     public string? Range()
     {
         if (Doubt != Doubt.None || Low is not { } low || High is not { } high)
@@ -97,9 +95,9 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return Doubt switch
         {
             Doubt.Failed => "not compared: errors",
-            Doubt.Few => "not compared: too few",
+            Doubt.Few => "not compared: too few samples",
             Doubt.OneRound => "not compared: one round",
-            Doubt.Noise => "no clear difference",
+            Doubt.Noise => "not significant",
             _ => Ratio switch
             {
                 >= 2 => $"{Numbers.Short(Ratio)} {times}",
@@ -113,7 +111,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     }
 
     /// <summary>
-    /// Welch's interval for the ratio of two geometric means, which needs no equal spread on both sides.
+    /// Welch's confidence interval for the ratio of two geometric means. It does not assume equal variances.
     /// </summary>
     private static (double Low, double High) Interval(IReadOnlyList<double> before, IReadOnlyList<double> after)
     {
@@ -138,7 +136,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return (mean, logs.Sum(log => (log - mean) * (log - mean)) / (logs.Length - 1) / logs.Length);
     }
 
-    // Beyond the table the approximation is right to the third digit.
+    // Beyond the table, the approximation is accurate to three digits.
     private static double Quantile(int freedom) =>
         freedom <= Quantiles.Length ? Quantiles[Math.Max(freedom, 1) - 1] : 1.96 + (2.5 / freedom);
 }
@@ -146,23 +144,23 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
 /// <summary>Reasons why a difference between two targets is not significant.</summary>
 public enum Doubt
 {
-    /// <summary>Nothing speaks against it.</summary>
+    /// <summary>The difference is significant.</summary>
     None,
 
     /// <summary>One of the targets failed too often.</summary>
     Failed,
 
-    /// <summary>A run had so few of them that each decides the figure.</summary>
+    /// <summary>A run had too few samples for a reliable result.</summary>
     Few,
 
     /// <summary>One round does not show how much results vary by chance.</summary>
     OneRound,
 
-    /// <summary>Equal runs differ as much.</summary>
+    /// <summary>The difference is within the run-to-run variation.</summary>
     Noise,
 }
 
-/// <summary>Judgement of a change in a figure where lower is better.</summary>
+/// <summary>The direction of a change. A change that is not significant counts as no change.</summary>
 public enum Verdict
 {
     Same,

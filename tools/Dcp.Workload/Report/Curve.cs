@@ -3,10 +3,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>Throughput and latency over the number of clients, and what they say.</summary>
+/// <summary>Throughput and latency by number of clients, and the findings about them.</summary>
 internal sealed class Curve
 {
-    // The fewest clients that reach so much of the highest throughput are where the curve bends.
+    // The knee of the curve is the smallest number of clients that reaches this share of the peak throughput.
     private const double AtBend = 0.9;
 
     private readonly RunGroup _group;
@@ -17,13 +17,13 @@ internal sealed class Curve
         Levels = levels;
     }
 
-    /// <summary>A group for each number of clients, in their order, each with all targets and rounds.</summary>
+    /// <summary>A group for each number of clients, in ascending order, with all targets and rounds.</summary>
     public IReadOnlyList<RunGroup> Levels { get; }
 
     /// <summary>Null for runs that have no levels.</summary>
     public static Curve? Of(RunGroup group)
     {
-        // The phases of a schedule are no points of a curve: they differ in more than the number of clients.
+        // The phases of a schedule do not form a curve, because they differ in more than the number of clients.
         if (group.Kind != RunKind.Clients)
             return null;
         RunResult[] runs = [.. group.Runs, .. group.Control?.Rounds ?? []];
@@ -42,14 +42,14 @@ internal sealed class Curve
         return new Curve(group, [.. levels.OrderBy(level => level.Baseline.Rounds[0].Connections)]);
     }
 
-    /// <summary>A target at a level; null where it has not got that far.</summary>
+    /// <summary>The target's runs at a level; null if it did not reach that level.</summary>
     public static TargetRuns? At(RunGroup level, TargetRuns target) =>
         level.Targets.FirstOrDefault(one => one.Rounds[0].Target == target.Rounds[0].Target);
 
     public static double? Throughput(RunGroup level, TargetRuns target) =>
         At(level, target)?.Of(run => RunFigures.CyclesPerSecond(run))?.Median;
 
-    /// <summary>Index of the level from which more clients bring no more work; null for a curve of one point.</summary>
+    /// <summary>Index of the knee, beyond which more clients add little throughput; null for a single point.</summary>
     public int? Bend(TargetRuns target)
     {
         double[] work = [.. Levels.Select(level => Throughput(level, target) ?? 0)];
@@ -70,8 +70,8 @@ internal sealed class Curve
             ];
             if (Levels.Count == 1 && changes is [var only])
                 sentences.Add(
-                    $"With {Numbers.Count(only.Clients, "client")}, it is "
-                        + $"{Numbers.Short(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles a second "
+                    $"With {Numbers.Count(only.Clients, "client")}, throughput was "
+                        + $"{Numbers.Short(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles per second "
                         + $"{_group.Baseline.Way} "
                         + $"and {Numbers.Short(Throughput(Levels[0], other) ?? 0)} {other.Way} "
                         + $"({only.Change.OfAmount()})."
@@ -80,14 +80,14 @@ internal sealed class Curve
                 sentences.Add($"{Numbers.Capital(other.Way)}, the database did {Join(known)} clients.");
             else if (changes.Length > 0 && changes.All(one => one.Change.Doubt is Doubt.OneRound or Doubt.Few))
                 sentences.Add(
-                    "One round of each shows the form of the curves; small differences between them may be chance."
+                    "A single round shows the shape of the curves, but small differences may be due to chance."
                 );
         }
 
         return [.. sentences.OfType<string>()];
     }
 
-    /// <summary>The end of the curves, where they differ most.</summary>
+    /// <summary>Summarizes the last point of the curves, where they differ most.</summary>
     public string Gist()
     {
         var last = Levels[^1];
@@ -95,7 +95,7 @@ internal sealed class Curve
             .Targets.Select(target => (target.Way, Work: Throughput(last, target)))
             .Where(one => one.Work is not null)
             .Select(one => $"{Numbers.Short(one.Work!.Value)} {one.Way}");
-        return $"with {Numbers.Count(last.Baseline.Rounds[0].Connections, "client")}, cycles a second: "
+        return $"with {Numbers.Count(last.Baseline.Rounds[0].Connections, "client")}, cycles per second: "
             + $"{string.Join(", ", work)}";
     }
 
@@ -119,8 +119,9 @@ internal sealed class Curve
         var (best, last) = (known.MaxBy(level => level.Work), known[^1]);
         var peak = $"{Numbers.Capital(target.Way)}, throughput ";
         return last.Work >= AtBend * best.Work
-            ? $"{peak}holds up to {Numbers.Whole(last.Clients)} clients ({Numbers.Short(last.Work)} cycles a second)."
-            : $"{peak}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Work)} cycles a "
+            ? $"{peak}is sustained up to {Numbers.Whole(last.Clients)} clients "
+                + $"({Numbers.Short(last.Work)} cycles per second)."
+            : $"{peak}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Work)} cycles per "
                 + $"second) and falls to {Numbers.Short(last.Work)} with {Numbers.Whole(last.Clients)}.";
     }
 

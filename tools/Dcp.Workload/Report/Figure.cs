@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Report;
 
-/// <summary>A figure over the rounds of a target: the median, and the lowest and highest of them.</summary>
+/// <summary>The median, minimum and maximum of a measurement across a target's rounds.</summary>
 public readonly record struct Figure(double Median, double Low, double High)
 {
     /// <summary>Null when no round has a value.</summary>

@@ -5,8 +5,8 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// Summary of the runs, in a few sentences computed from their figures, including unfavorable ones. Failures come
-/// first, and a difference that may be due to chance is not called one.
+/// Summarizes the runs in a few sentences, including unfavorable results. Failures come first, and a difference is
+/// reported only if it is significant.
 /// </summary>
 public static class Findings
 {
@@ -17,13 +17,13 @@ public static class Findings
         ("p99", one => one.P99Ms),
     ];
 
-    /// <summary>The sentences that sum it up: throughput, mean and tail of the last target against the first.</summary>
+    /// <summary>Compares the last target's throughput, mean latency and tail latency with the baseline.</summary>
     public static string Headline(RunGroup group) => Headline(group, group.Targets[^1]);
 
-    /// <summary>The other findings, one sentence each: costs, and figures that became worse.</summary>
+    /// <summary>The remaining findings, one sentence each: resource usage and regressions.</summary>
     public static IReadOnlyList<string> Sentences(RunGroup group) => Sentences(group, group.Targets[^1]);
 
-    /// <summary>All sentences about a group, in the order in which a reader needs them.</summary>
+    /// <summary>All findings about a group, most important first.</summary>
     public static IReadOnlyList<string> All(RunGroup group)
     {
         if (Curve.Of(group) is { } curve)
@@ -59,14 +59,12 @@ public static class Findings
             if (errors == 0 && lost == 0)
                 return null;
             var worst = target.Failures is { } failures ? $"; {failures}" : "";
-            return $"{target.Way} {Numbers.Count(errors, "failed operation")} and "
-                + $"{Numbers.Count(lost, "lost connection")}{worst}";
+            return $"{Numbers.Count(errors, "failed operation")} and "
+                + $"{Numbers.Count(lost, "lost connection")} {target.Way}{worst}";
         }
     }
 
-    /// <summary>
-    /// Difference between equal runs, below which a difference between targets means nothing; null without equal runs.
-    /// </summary>
+    /// <summary>Describes the run-to-run variation of the baseline; null if it ran only once.</summary>
     public static string? Control(RunGroup group)
     {
         if (group.Baseline.Rounds.Count + (group.Control?.Rounds.Count ?? 0) < 2)
@@ -74,9 +72,9 @@ public static class Findings
         var throughput = group.Noise(run => RunFigures.CyclesPerSecond(run));
         var mean = group.Noise(run => RunFigures.Cycle(run)?.MeanMs);
         var tail = group.Noise(run => RunFigures.Cycle(run)?.P99Ms);
-        return $"Control: equal runs differed by up to {Percent(throughput)} in cycles a second, "
-            + $"{Percent(mean)} in the mean and {Percent(tail)} in the 99th percentile of a cycle. Smaller "
-            + "differences mean nothing.";
+        return $"Identical runs varied by up to {Percent(throughput)} in throughput, "
+            + $"{Percent(mean)} in mean latency and {Percent(tail)} in 99th percentile latency. Smaller "
+            + "differences are not significant.";
 
         static string Percent(double part) => $"{Numbers.Whole(Math.Ceiling(100 * part))} %";
     }
@@ -84,12 +82,12 @@ public static class Findings
     internal static string Headline(RunGroup group, TargetRuns other) =>
         Result(group, other) is { } result ? $"{result} {Details(group, other)}".TrimEnd()
         : Figures(group, other) is null ? "The runs have no cycles to compare."
-        : $"{Numbers.Capital(group.Baseline.Way)} and {other.Way}, too few cycles ended to compare them: let "
-            + "the runs last longer.";
+        : $"Too few cycles completed to compare the runs {group.Baseline.Way} and {other.Way}. "
+            + "Use longer runs.";
 
     /// <summary>
-    /// The sentences to remember: how much work was done, and how long the slowest waited. Where that shows no
-    /// difference, its cost comes first. Null where too little was done to say anything.
+    /// The main result: throughput and tail latency. If throughput does not differ significantly, resource usage comes
+    /// first. Null if there are too few cycles.
     /// </summary>
     internal static string? Result(RunGroup group, TargetRuns other)
     {
@@ -100,41 +98,46 @@ public static class Findings
         if (figures.Work.Doubt == Doubt.Failed)
             return Conflicts(first, other)
                 ?? Conflicts(other, first)
-                ?? $"{Numbers.Capital(first.Way)} and {other.Way} are not compared, as too much failed: a "
-                    + "fast error is no speed.";
+                ?? $"The runs {first.Way} and {other.Way} are not compared, because too many operations "
+                    + "failed.";
         if (figures.Work.Doubt == Doubt.OneRound)
-            return $"One round of each shows no difference for certain: 'dcp workload compare' makes several.";
+            return "One round cannot show a statistically significant difference. 'dcp workload compare' runs several.";
         var (before, after) = (first.Cycle!.P99Ms, other.Cycle!.P99Ms);
-        var tail = $"the slowest 1 % waited {Numbers.Wait(after)} or longer instead of {Numbers.Wait(before)}";
+        var tail = $"the 99th percentile latency was {Numbers.Wait(after)} instead of {Numbers.Wait(before)}";
         var isTailClear = figures.Tail.Doubt == Doubt.None;
         if (figures.Work.Doubt == Doubt.None)
-            return $"{connections} the database did {figures.Work.OfAmount("work")} "
+            return $"{connections}, the database did {figures.Work.OfAmount("work")} "
                 + $"{Against(first, other, figures.Work)}"
-                + (isTailClear ? $", and {tail}." : "; how long the slowest 1 % waited shows no clear difference.");
+                + (isTailClear ? $", and {tail}." : ". The 99th percentile latency did not differ significantly.");
         if (Cost(group, other) is { } cost)
-            return cost + (isTailClear ? $" {Numbers.Capital(tail)}." : "") + " Throughput shows no clear difference.";
+            return cost + (isTailClear ? $" {Numbers.Capital(tail)}." : "")
+                + " Throughput did not differ significantly.";
         return isTailClear
-            ? $"{connections} there is no clear difference in throughput, but {other.Way} {tail}."
-            : $"{connections} there is no clear difference between working {first.Way} and {other.Way}.";
+            ? $"{connections}, throughput did not differ significantly, but {other.Way} {tail}."
+            : $"{connections}, there was no significant difference between the runs {first.Way} and {other.Way}.";
     }
+
+    /// <summary>The findings that add something to the tiles at the top of the page.</summary>
+    internal static IEnumerable<string> Notes(RunGroup group, TargetRuns other) =>
+        new[] { Resources(group, other), Worse(group, other) }.OfType<string>();
 
     internal static IReadOnlyList<string> Sentences(RunGroup group, TargetRuns other) =>
         [.. new[] { Resources(group, other), Start(group, other), Worse(group, other) }.OfType<string>()];
 
-    /// <summary>The figures behind <see cref="Result"/>.</summary>
-    internal static string Details(RunGroup group, TargetRuns other)
+    /// <summary>The numbers behind <see cref="Result"/>.</summary>
+    private static string Details(RunGroup group, TargetRuns other)
     {
         if (Figures(group, other) is not { Work.Doubt: not (Doubt.Failed or Doubt.Few) } figures)
             return "";
         var first = group.Baseline;
         var (before, after) = (first.Cycle!, other.Cycle!);
-        var range = figures.Work.Range() is { } interval ? $" (95 % interval of the difference: {interval})" : "";
+        var range = figures.Work.Range() is { } ci ? $" (95 % confidence interval of the difference: {ci})" : "";
         var mean = figures.Mean.Doubt == Doubt.OneRound ? "" : $" ({figures.Mean.OfTime()})";
-        return $"{Numbers.Capital(first.Way)} it was {Numbers.Short(Throughput(first))} cycles a second, "
-            + $"{other.Way} {Numbers.Short(Throughput(other))}{range}. "
+        return $"Throughput was {Numbers.Short(Throughput(first))} cycles per second {first.Way} and "
+            + $"{Numbers.Short(Throughput(other))} {other.Way}{range}. "
             + $"A cycle took {Numbers.Latency(before.MeanMs)} on average {first.Way} and "
-            + $"{Numbers.Latency(after.MeanMs)} {other.Way}{mean}, "
-            + $"{Numbers.Latency(before.P99Ms)} and {Numbers.Latency(after.P99Ms)} at the 99th percentile.";
+            + $"{Numbers.Latency(after.MeanMs)} {other.Way}{mean}. "
+            + $"The 99th percentiles were {Numbers.Latency(before.P99Ms)} and {Numbers.Latency(after.P99Ms)}.";
     }
 
     private static (Change Work, Change Mean, Change Tail)? Figures(RunGroup group, TargetRuns other) =>
@@ -146,15 +149,15 @@ public static class Findings
             ? (work, mean, tail)
             : null;
 
-    /// <summary>Names the target of the comparison, unless it is the direct connection.</summary>
+    /// <summary>Names the baseline too, unless it is the direct connection.</summary>
     private static string Against(TargetRuns first, TargetRuns other, Change work) =>
         first.Name == RunGroup.DirectTarget
             ? other.Way
             : $"{other.Way} {(work.Ratio >= 2 ? "as" : "than")} {first.Way}";
 
     /// <summary>
-    /// Explains that transactions of many clients block each other while those of a few do not: this is a result, not
-    /// an error in the runs.
+    /// Explains serialization failures and deadlocks that occur mainly at high concurrency. They are a result of the
+    /// comparison, not a fault in it.
     /// </summary>
     private static string? Conflicts(TargetRuns many, TargetRuns few)
     {
@@ -165,22 +168,20 @@ public static class Findings
             return null;
         var others = few.Failures is { } some ? $"{Numbers.Short(100 * some.Share)} % did" : "none did";
         return $"{Numbers.Capital(many.Way)}, {Numbers.Short(100 * worst.Share)} % of "
-            + $"{RunGroup.Display(worst.Operation)} failed because other clients had "
-            + $"changed the same rows (SQLSTATE {worst.Example.SqlState}); {few.Way} {others}, as fewer "
-            + "transactions run at a time. "
-            + "Latencies are not compared: failed transactions have none.";
+            + $"{RunGroup.Display(worst.Operation)} operations failed because other clients had "
+            + $"changed the same rows (SQLSTATE {worst.Example.SqlState}). {Numbers.Capital(few.Way)}, {others}, "
+            + "because fewer transactions run concurrently. "
+            + "Latencies are not compared, because failed transactions are not timed.";
     }
 
-    /// <summary>
-    /// CPU and memory of database and pooler together, as far as they differ for certain; null: in nothing.
-    /// </summary>
+    /// <summary>Significant differences in the combined CPU and memory of database and pooler; null if none.</summary>
     private static string? Cost(RunGroup group, TargetRuns other)
     {
         List<string> parts = [];
         if (group.Compare(other, CpuPerCycle) is { Doubt: Doubt.None } cpu)
             parts.Add($"{cpu.OfAmount("CPU")} for the same work");
         if (
-            // The pooler's own use of memory is expected, and not mentioned.
+            // The pooler always needs some memory, so a small difference is not worth reporting.
             group.Compare(other, Memory)
                 is { Doubt: Doubt.None, Ratio: < 0.8 or > 1.25 }
             && group.Baseline.Of(Memory) is { } before
@@ -191,8 +192,8 @@ public static class Findings
             return null;
         var first = group.Baseline;
         var compared = first.Name == RunGroup.DirectTarget ? "" : $", compared with {first.Label}";
-        return $"{Numbers.Capital(other.Way)}, {Numbers.Count(first.Rounds[0].Connections, "connection")} cost "
-            + $"{Join(parts)}, for the database and the pooler together{compared}.";
+        return $"With {Numbers.Count(first.Rounds[0].Connections, "connection")} {other.Way}, the database and the "
+            + $"pooler together used {Join(parts)}{compared}.";
 
         static double? Memory(RunResult run) =>
             RunFigures.Highest(run, MetricTable.DatabaseMemory)
@@ -205,15 +206,15 @@ public static class Findings
         List<string> parts = [];
         if (Peaks(MetricTable.OpenSessions) is { } sessions && sessions.Before != sessions.After)
             parts.Add(
-                $"held at most {Numbers.Count(sessions.After, "session")} instead of {Numbers.Whole(sessions.Before)}"
+                $"had at most {Numbers.Count(sessions.After, "session")} instead of {Numbers.Whole(sessions.Before)}"
             );
         if (Peaks(MetricTable.DatabaseMemory) is { } memory)
         {
             var pooler = Highest(other, MetricTable.PoolerMemory) is { } own
-                ? $" (the pooler {Numbers.Whole(own)} MB)"
+                ? $" (plus {Numbers.Whole(own)} MB for the pooler)"
                 : "";
             parts.Add(
-                $"took {Numbers.Whole(memory.After)} MB of memory instead of {Numbers.Whole(memory.Before)} MB{pooler}"
+                $"used {Numbers.Whole(memory.After)} MB of memory instead of {Numbers.Whole(memory.Before)} MB{pooler}"
             );
         }
 
@@ -225,13 +226,13 @@ public static class Findings
             Highest(first, metric) is { } before && Highest(other, metric) is { } after ? (before, after) : null;
     }
 
-    /// <summary>CPU of database and pooler for one cycle each, so that runs of different length compare.</summary>
+    /// <summary>CPU of database and pooler per cycle, so that runs of different lengths are comparable.</summary>
     private static string? Cpu(RunGroup group, TargetRuns other)
     {
         if (group.Compare(other, CpuPerCycle) is not { Doubt: Doubt.None } change)
             return null;
-        var pooler = Highest(other, MetricTable.PoolerCpu) is null ? "" : ", the pooler's included";
-        return $"used {change.OfAmount()} CPU per cycle{pooler}";
+        var pooler = Highest(other, MetricTable.PoolerCpu) is null ? "" : ", including the pooler";
+        return $"needed {change.OfAmount()} CPU per cycle{pooler}";
     }
 
     private static double? CpuPerCycle(RunResult run) =>
@@ -239,7 +240,7 @@ public static class Findings
             ? (database + (RunFigures.Integral(run, MetricTable.PoolerCpu) ?? 0)) / RunFigures.CyclesDone(run)
             : null;
 
-    /// <summary>The start is a figure of its own: steady work does not show what all clients do at once.</summary>
+    /// <summary>Reports the cold start separately, because steady-state latency hides it.</summary>
     private static string? Start(RunGroup group, TargetRuns other)
     {
         if (
@@ -248,7 +249,7 @@ public static class Findings
             || other.Of(First) is not { } after
         )
             return null;
-        return $"At the start, when all clients begin at once on new sessions, a client's first cycle took "
+        return "On a cold start, when all clients begin at once on new sessions, the first cycle took "
             + $"up to {Numbers.Latency(after.Median)} "
             + $"instead of {Numbers.Latency(before.Median)} (95th percentile; {change.OfTime()}).";
 
@@ -267,18 +268,18 @@ public static class Findings
         if (all.Length == 0)
             return null;
         var wait = other.Of(RunFigures.WaitPerAssignmentMs) is { } known
-            ? $" Each time a client needed a server it waited {Numbers.Latency(known.Median)} for one on "
-                + "average; the latencies include that."
+            ? $" Clients waited {Numbers.Latency(known.Median)} on average for a server connection, "
+                + "which is included in the latencies."
             : "";
         var worse = all.Where(one => one.Change.Verdict(isLessBetter: true) == Verdict.Worse)
             .OrderByDescending(one => one.Change.Ratio)
             .ToArray();
         if (worse.Length == 0)
-            return $"No operation's mean, p95 or p99 was clearly worse {other.Way}.{wait}";
+            return $"No operation's mean, p95 or p99 latency was significantly worse {other.Way}.{wait}";
         var most = worse[0];
         var (before, after) = (Median(group.Baseline), Median(other));
-        return $"{Numbers.Capital(other.Way)}, {worse.Length} of {all.Length} latencies were worse, most of "
-            + $"all the {most.Name} of "
+        return $"{Numbers.Capital(other.Way)}, {worse.Length} of {all.Length} latency measurements were worse. "
+            + $"The largest increase was in the {most.Name} of "
             + $"{RunGroup.Display(most.Operation)}: {Numbers.Latency(after)} instead of "
             + $"{Numbers.Latency(before)} ({most.Change.OfTime()}).{wait}";
 

@@ -6,16 +6,15 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// Latency at a rate that every target can do. Clients that go as fast as they can meet a full database, and their
-/// latency is then little more than their number divided by its throughput; users come at their own times.
+/// Latency at a rate that every target can sustain. Unthrottled clients saturate the database, and their latency is
+/// then roughly their number divided by the throughput. Real users arrive independently.
 /// </summary>
 internal static class FixedRate
 {
-    /// <summary>Up to the 999th of a thousand cycles, and the slowest.</summary>
     public static IReadOnlyList<(string Name, double Percentile)> Percentiles { get; } =
     [("p50", 50), ("p90", 90), ("p99", 99), ("p99.9", 99.9), ("max", 100)];
 
-    /// <summary>A percentile of a run's cycles, counted from when they were due.</summary>
+    /// <summary>A percentile of cycle latency, measured from each cycle's scheduled start.</summary>
     public static double? Ms(RunResult run, double percentile) =>
         RunFigures.Cycle(run) is { Count: > 0, Histogram.Length: > 0 } cycle
             ? LatencyHistogram.FromBase64(cycle.Histogram).PercentileMs(percentile)
@@ -26,12 +25,12 @@ internal static class FixedRate
         string[] rates = [.. group.Runs.Select(run => run.Options.GetValueOrDefault("rate", "")).Distinct()];
         var rate =
             rates is [var one] && double.TryParse(one, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                ? $": {Numbers.Short(number)} cycles a second"
+                ? $": {Numbers.Short(number)} cycles per second"
                 : "";
         return group.Title.Length > 0 ? group.Title : $"Latency at a fixed rate{rate}";
     }
 
-    /// <summary>The 99th percentile of each target: the slowest responses that most users see.</summary>
+    /// <summary>The 99th percentile latency of each target.</summary>
     public static string Gist(RunGroup group) =>
         "99th percentile: "
         + string.Join(

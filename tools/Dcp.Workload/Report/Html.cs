@@ -6,9 +6,8 @@ using System.Text;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// HTML as an interpolated string whose holes are escaped unless they are HTML themselves: <c>Html row =
-/// $"&lt;td&gt;{name}&lt;/td&gt;"</c>. So nothing that came from a file or a database gets into a page unescaped by an
-/// oversight.
+/// HTML built from an interpolated string: <c>Html row = $"&lt;td&gt;{name}&lt;/td&gt;"</c>. Values are escaped unless
+/// they are HTML themselves, so text from a file or a database cannot reach a page unescaped by mistake.
 /// </summary>
 [InterpolatedStringHandler]
 internal sealed class Html
@@ -20,7 +19,7 @@ internal sealed class Html
 
     public static Html Empty { get; } = new(0, 0);
 
-    /// <summary>Text that is HTML already. For this program's own assets only.</summary>
+    /// <summary>Inserts text without escaping. Use it only for dcp's own assets.</summary>
     public static Html Raw(string html)
     {
         Html raw = new(html.Length, 0);

@@ -5,18 +5,18 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// Checks of the measurement itself: the resource that limited each run, whether the load generator was short of CPU,
-/// and other load on the machine.
+/// Checks the validity of the measurement: each run's bottleneck, whether the load generator was short of CPU, and
+/// other load on the machine.
 /// </summary>
 internal static class Limits
 {
-    // So much of all cores, on average, leaves nothing.
+    // At this mean utilization of all cores, the CPU counts as saturated.
     private const double FullPercent = 85;
 
-    // So much is more than the system itself needs.
+    // The operating system alone uses less than this.
     private const double OthersPercent = 10;
 
-    // Timers count whole milliseconds, and fire one late anyway.
+    // Timers have millisecond resolution and always fire about a millisecond late.
     private const double LateMs = 5;
 
     public static IReadOnlyList<string> Sentences(RunGroup group) =>
@@ -25,28 +25,28 @@ internal static class Limits
     private static string Limit(RunGroup group)
     {
         if (group.Targets.All(target => target.Typical.Samples.Count == 0))
-            return "What limited the runs is not known: the database was not sampled (--sample does that).";
+            return "The bottleneck is unknown, because the database was not sampled (use --sample).";
         var limits = group
             .Targets.Select(target => (target.Way, Text: Describe(target.Typical)))
             .GroupBy(one => one.Text)
             .Select(same => $"{same.Key} ({string.Join(" and ", same.Select(one => one.Way))})");
-        return $"Limited by {string.Join(" and by ", limits)}.";
+        return $"Throughput was limited by {string.Join(" and by ", limits)}.";
     }
 
     private static string Describe(RunResult run)
     {
         if (RunFigures.Mean(run, MetricTable.HostCpu) is >= FullPercent)
-            return "the processor";
+            return "the CPU";
         if (run.Options.GetValueOrDefault("rate", "").Length > 0)
-            return "the rate that was asked for";
+            return "the requested rate";
         var active = RunFigures.Mean(run, MetricTable.ActiveSessions) ?? 0;
         if (active >= 1 && Share(MetricTable.WaitsLock) > 0.5)
-            return "waiting for each other's locks";
+            return "lock contention";
         if (active >= 1 && Share(MetricTable.WaitsIo) > 0.5)
-            return "the disk";
+            return "disk I/O";
         if (RunFigures.Mean(run, MetricTable.PoolerClientsWaiting) >= 1)
-            return "the size of the pool";
-        return "the clients' own pauses or the way to the database, as nothing here was full";
+            return "the pool size";
+        return "think time or network latency, since no resource was saturated";
 
         double Share(string metric) => (RunFigures.Mean(run, metric) ?? 0) / active;
     }
@@ -62,8 +62,8 @@ internal static class Limits
         var times = string.Join(", ", late.Select(one => $"{Numbers.Latency(one.Ms)} {one.Way}"));
         return late.Any(one => one.Ms > LateMs)
             ? $"The load generator was short of CPU: its timers fired late ({times} at the 95th percentile), "
-                + "and its own delays are part of these latencies."
-            : $"The load generator had enough CPU (timers late by {times} at the 95th percentile).";
+                + "and the latencies include these delays."
+            : $"The load generator had enough CPU (95th percentile timer delay: {times}).";
     }
 
     private static string? Others(RunGroup group)
@@ -75,19 +75,20 @@ internal static class Limits
         if (shares.Length == 0)
             return null;
         return shares.Any(one => one.Percent > OthersPercent)
-                ? "Other programs used the machine as well: "
+                ? "Other programs also used the machine: "
                     + string.Join(
                         ", ",
-                        shares.Select(one => $"{Numbers.Whole(one.Percent!.Value)} % while working {one.Way}")
+                        shares.Select(one => $"{Numbers.Whole(one.Percent!.Value)} % CPU in the run {one.Way}")
                     )
                     + "."
-            : shares.Length == group.Targets.Count ? "No other program used the machine."
-            : $"No other program used the machine while working {string.Join(" and ", shares.Select(one => one.Way))}.";
+            : shares.Length == group.Targets.Count ? "There was no notable other load on the machine."
+            : "There was no notable other load on the machine in the runs "
+                + $"{string.Join(" and ", shares.Select(one => one.Way))}.";
     }
 
     /// <summary>
-    /// CPU time on the host that the run's own processes did not use. Null if the database is on another host, or if
-    /// its hundreds of processes could not be read each second, because their time would be counted as other programs'.
+    /// Host CPU used by other programs. Null if the database is on another host, or if its processes could not be
+    /// sampled every second, because their time would be attributed to other programs.
     /// </summary>
     private static double? OthersCpu(RunResult run) =>
         RunFigures.Mean(run, MetricTable.HostCpu) is { } host
@@ -98,7 +99,7 @@ internal static class Limits
             ? Math.Max(0, host - database - load - (RunFigures.Mean(run, MetricTable.PoolerCpu) ?? 0))
             : null;
 
-    /// <summary>In nine of ten seconds of the host.</summary>
+    /// <summary>True if at least 90 % of the host's CPU samples also have a value for the database.</summary>
     private static bool IsReadEachSecond(RunResult run)
     {
         var host = run.Samples.Where(sample => sample.Values.ContainsKey(MetricTable.HostCpu)).ToArray();

@@ -4,8 +4,8 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// Adds up runs that load machines made at the same time against the same target: together they are one run with all
-/// their connections, not rounds of each other.
+/// Merges runs that several load generators made at the same time against the same target. They count as one run with
+/// all their connections, not as separate rounds.
 /// </summary>
 internal static class LoadMachines
 {
@@ -25,9 +25,7 @@ internal static class LoadMachines
         return [.. together.Select(parts => parts.Count == 1 ? parts[0] : Add(parts))];
     }
 
-    /// <summary>
-    /// The two runs did the same work at the same time, for at least half of the shorter one's duration.
-    /// </summary>
+    /// <summary>True if the runs did the same work and overlapped for at least half of the shorter one.</summary>
     private static bool IsPartOf(RunResult one, RunResult other)
     {
         var common = Min(one.EndTime, other.EndTime) - Max(one.StartTime, other.StartTime);
@@ -44,8 +42,8 @@ internal static class LoadMachines
     {
         var first = parts[0];
 
-        // Mean start and end: the sum of all cycles over the mean length is the sum of the machines' throughputs,
-        // however exactly they were started together.
+        // With the mean start and end times, total cycles divided by duration is the sum of the generators'
+        // throughputs, even if they did not start at the same moment.
         var start = Mean(parts.Select(part => part.StartTime));
         return first with
         {
@@ -64,7 +62,7 @@ internal static class LoadMachines
             Retries = parts.Sum(part => part.Retries),
             Reconnects = parts.Sum(part => part.Reconnects),
 
-            // Each machine queries the console itself, and its answer includes the clients of all machines.
+            // Each generator queries the console itself, and the result covers the clients of all generators.
             PoolWait = parts.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
             Timeline = AddTimelines(parts, start),
             Samples = parts.MaxBy(part => part.Samples.Count)!.Samples,
@@ -86,8 +84,7 @@ internal static class LoadMachines
         };
 
     /// <summary>
-    /// Counts are added. Percentiles cannot be, so the worst of the machines stands for all: theirs together is not
-    /// higher.
+    /// Counts are summed. Percentiles cannot be, so the worst generator's value is used as an upper bound.
     /// </summary>
     private static TimelinePoint[] AddTimelines(List<RunResult> parts, DateTimeOffset start) =>
         [

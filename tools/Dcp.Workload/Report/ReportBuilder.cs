@@ -4,7 +4,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>Makes the report: one HTML file, from the results of runs alone, and its figures as CSV and JSON.</summary>
+/// <summary>Generates the report from result files: one HTML page, and the same data as CSV and JSON.</summary>
 public static class ReportBuilder
 {
     public static string Build(IReadOnlyList<RunResult> runs) => Build(RunGroup.Make(runs), []);
@@ -36,9 +36,9 @@ public static class ReportBuilder
         );
     }
 
-    private static Html LeftOut(string complaint) => $"""<p class="warning"><b>Left out:</b> {complaint}</p>""";
+    private static Html LeftOut(string complaint) => $"""<p class="warning"><b>Skipped:</b> {complaint}</p>""";
 
-    /// <param name="parts">The first is the page's main subject; curves and rates are sections of it.</param>
+    /// <param name="parts">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
     private static Html Render(RunGroup[] parts, string id)
     {
         var group = parts[0];

@@ -7,7 +7,7 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>A report's figures for a spreadsheet: RFC 4180, a point in numbers, UTC.</summary>
+/// <summary>A report's data as CSV (RFC 4180), with a period as the decimal separator.</summary>
 internal static class ReportCsv
 {
     /// <summary>A line for each operation of each run.</summary>

@@ -2,7 +2,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>The runs that a directory holds.</summary>
+/// <summary>Reads the result files in a directory.</summary>
 public static class ReportDirectory
 {
     public const string ReportName = "report.html";
@@ -10,25 +10,27 @@ public static class ReportDirectory
     public const string SamplesName = "report-samples.csv";
     public const string SummaryName = "report.json";
 
-    /// <summary>Everything that a report consists of; nothing else in the directory is ever overwritten.</summary>
+    /// <summary>The files of a report. No other file in the directory is ever overwritten.</summary>
     public static IReadOnlyList<string> FileNames { get; } = [ReportName, OperationsName, SamplesName, SummaryName];
 
     /// <summary>Reads every <c>*.run.json</c> of a directory, in the order of their names.</summary>
-    /// <exception cref="InvalidDataException">No such directory, none in it, one that is not a run's result, or two
-    /// with one name.</exception>
-    /// <param name="damaged">Gets an error message for each unreadable file, such as one that a crash left; null to
-    /// throw at the first.</param>
+    /// <exception cref="InvalidDataException">
+    /// The directory is missing or has no results, a file is invalid, or two runs have the same name.
+    /// </exception>
+    /// <param name="damaged">
+    /// Receives an error message for each unreadable file, such as one left by a crash. If null, the first one throws.
+    /// </param>
     public static IReadOnlyList<RunResult> Read(string directory, ICollection<string>? damaged = null)
     {
         if (!Directory.Exists(directory))
-            throw new InvalidDataException($"{directory}: there is no such directory.");
+            throw new InvalidDataException($"{directory}: no such directory.");
         string[] files =
         [
             .. Directory.GetFiles(directory, "*" + RunResultFile.Extension).Order(StringComparer.Ordinal),
         ];
         if (files.Length == 0)
             throw new InvalidDataException(
-                $"{directory}: no results in it: a run writes NAME{RunResultFile.Extension}."
+                $"{directory}: no result files (*{RunResultFile.Extension}) found."
             );
 
         List<RunResult> runs = [];
@@ -38,7 +40,7 @@ public static class ReportDirectory
             {
                 var run = RunResultFile.Read(file);
                 if (runs.Any(other => other.RunName == run.RunName))
-                    throw new InvalidDataException($"{file}: a second run with the name '{run.RunName}'.");
+                    throw new InvalidDataException($"{file}: duplicate run name '{run.RunName}'.");
                 runs.Add(run);
             }
             catch (InvalidDataException e) when (damaged is not null)

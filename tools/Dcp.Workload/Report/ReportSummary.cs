@@ -2,9 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>
-/// The report's figures for programs: <c>report.json</c>. Latencies are medians over the rounds, in ms.
-/// </summary>
+/// <summary>The contents of <c>report.json</c>. Latencies are medians across rounds, in milliseconds.</summary>
 internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
 {
     public static ReportSummary Of(IReadOnlyList<RunGroup> groups) => new([.. groups.Select(Describe)]);
@@ -67,7 +65,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         IReadOnlyList<Operation> Operations
     );
 
-    /// <param name="MeanImprovementPercent">Against the first target; null for that one.</param>
+    /// <param name="MeanImprovementPercent">Relative to the baseline; null for the baseline itself.</param>
     /// <param name="MeanChange">The same as a ratio, with its confidence interval and any reason to doubt it.</param>
     internal sealed record Operation(
         string Id,

@@ -3,10 +3,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>The command that does a run again, put together from its result.</summary>
+/// <summary>Reconstructs the command line that repeats a run from its result.</summary>
 internal static class RunCommandLine
 {
-    // Options of the result, and those of the command that set them.
+    // Maps option names in the result file to command-line options.
     private static readonly (string Name, string Option)[] Values =
     [
         ("iterations", "-i"),
@@ -45,7 +45,7 @@ internal static class RunCommandLine
             words.AddRange(["--schedule", "FILE"]);
         foreach (var (name, option) in Values)
         {
-            // The schedule says how long; its phases stand in the table below.
+            // The schedule determines the duration.
             if (isScheduled && name == "duration")
                 continue;
             if (
@@ -80,7 +80,7 @@ internal static class RunCommandLine
         return System.Text.Encoding.UTF8.GetString(stream.ToArray());
     }
 
-    /// <summary>As a shell needs it.</summary>
+    /// <summary>Quotes a word for a POSIX shell, if necessary.</summary>
     private static string Quote(string word) =>
         word.Length > 0
         && word.All(c => char.IsAsciiLetterOrDigit(c) || "-_./:=,@+%".Contains(c, StringComparison.Ordinal))

@@ -3,10 +3,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>Figures that follow from a run's result.</summary>
+/// <summary>Metrics derived from a run's result.</summary>
 public static class RunFigures
 {
-    // A run that takes no longer than so many times its length can be taken as a whole.
+    // A run that lasts at most this multiple of its planned duration is measured as a whole.
     private const double MostFinishing = 1.05;
 
     public static double Seconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
@@ -15,8 +15,8 @@ public static class RunFigures
         run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.CycleId);
 
     /// <summary>
-    /// Cycles over the wall clock's time. Where those under way at the end took long to finish, fewer and fewer clients
-    /// were at work after the run's time: then it is what they did before.
+    /// Cycles per second of elapsed time. If the last cycles took long to finish, the period after the planned end is
+    /// excluded, because fewer and fewer clients were active in it.
     /// </summary>
     public static double CyclesPerSecond(RunResult run)
     {
@@ -29,14 +29,14 @@ public static class RunFigures
         )
             return seconds > 0 ? count / seconds : 0;
 
-        // After a warm-up every client is always in a cycle: as many end in a second as there are clients, over the
-        // length of a cycle (Little's law). To count them would take a run of many cycles' length. The last ones had
-        // the machine to themselves, which flatters the slower target.
+        // After a warm-up, every client is always in a cycle, so throughput is the number of clients divided by the
+        // cycle time (Little's law). Counting would need a run that lasts many cycles. The last cycles had the machine
+        // to themselves, which favors the slower target.
         var isSteady = Option(run, "warmup") > 0 && Option(run, "rate") is null;
         if (isSteady && Cycle(run) is { Count: > 0, MeanMs: > 0 } cycle)
             return 1000 * run.Connections / cycle.MeanMs;
 
-        // Without a warm-up all begin at once: those count that ended in time.
+        // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
         return run.Timeline.Count == 0
             ? count / duration
             : run.Timeline.Where(point => point.Operation == RunGroup.CycleId && point.Second < (int)duration)
@@ -44,13 +44,13 @@ public static class RunFigures
     }
 
     /// <summary>
-    /// Cycles' worth of work that was done since the figures begin: with the rest of cycles that began in the warm-up
-    /// and do not count. At its end each client is, on average, half-way through one.
+    /// Work done in the measured period, in cycles. Includes the remainder of cycles that began during the warm-up:
+    /// when it ends, each client is on average halfway through one.
     /// </summary>
     public static double CyclesDone(RunResult run) =>
         (Cycle(run)?.Count ?? 0) + (Option(run, "warmup") > 0 ? run.Connections / 2.0 : 0);
 
-    /// <summary>Transactions that were executed, over the wall clock's time; cycles are not counted again.</summary>
+    /// <summary>Transactions per second of elapsed time, not counting the cycles that contain them.</summary>
     public static double OperationsPerSecond(RunResult run) =>
         Seconds(run) > 0
             ? run.Operations.Where(operation => operation.Id != RunGroup.CycleId).Sum(operation => operation.Count)
@@ -62,8 +62,8 @@ public static class RunFigures
         run.Samples.Max(sample => sample.Values.TryGetValue(metric, out var value) ? value : (double?)null);
 
     /// <summary>
-    /// Mean of a metric over time; null if it was not sampled. A sample describes the time since the one before it. On
-    /// a busy host samples are far apart, so each is weighted with the length of its time.
+    /// Time-weighted mean of a metric; null if it was not sampled. Each sample is weighted by the time since the
+    /// previous one, because samples are far apart on a busy host.
     /// </summary>
     public static double? Mean(RunResult run, string metric)
     {
@@ -82,9 +82,7 @@ public static class RunFigures
         return last is null ? null : sum / time;
     }
 
-    /// <summary>
-    /// A metric in percent, summed up over the run: the total cost of the work, in percent times seconds.
-    /// </summary>
+    /// <summary>The integral of a metric over the run, in its unit times seconds.</summary>
     public static double? Integral(RunResult run, string metric) =>
         Mean(run, metric) is { } mean ? mean * Seconds(run) : null;
 

@@ -14,7 +14,7 @@ public sealed class RunGroup
     /// <summary>Name of the runs through dcp in a demo's files.</summary>
     public const string ManagedTarget = "managed";
 
-    /// <summary>A run with fewer of an operation says nothing about its latency.</summary>
+    /// <summary>With fewer samples of an operation, its latency is not reliable.</summary>
     private const int FewestCompared = 30;
 
     private RunGroup? _sameWork;
@@ -25,7 +25,7 @@ public sealed class RunGroup
         Kind = kind;
         Title = title;
 
-        // Without the runs that it repeats, a control is a run like any other.
+        // If there are only control runs, they are treated as ordinary runs.
         var hasControl = runs.Any(run => !run.IsControl);
         Targets = MakeTargets([.. runs.Where(run => !(hasControl && run.IsControl))]);
         RunResult[] control = [.. runs.Where(run => hasControl && run.IsControl).OrderBy(run => run.StartTime)];
@@ -39,10 +39,10 @@ public sealed class RunGroup
     /// <summary>The title that the runs were given; empty if they have none.</summary>
     public string Title { get; }
 
-    /// <summary>The one that the others are compared with first: <c>direct</c> if there is one.</summary>
+    /// <summary>The baseline comes first. It is <c>direct</c> if that target exists.</summary>
     public IReadOnlyList<TargetRuns> Targets { get; }
 
-    /// <summary>The first target once more, by which chance is measured; null when that was left out.</summary>
+    /// <summary>Extra runs of the baseline that measure run-to-run variation; null if there are none.</summary>
     public TargetRuns? Control { get; }
 
     public IEnumerable<RunResult> Runs => Targets.SelectMany(target => target.Rounds);
@@ -57,12 +57,12 @@ public sealed class RunGroup
 
     public bool IsCockroach => Baseline.Rounds[0].ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal);
 
-    /// <summary>Seconds of the longest run that is drawn: the time axis of all.</summary>
+    /// <summary>Duration of the longest charted run, which sets the shared time axis.</summary>
     public double Seconds => Targets.Max(target => RunFigures.Seconds(target.Typical));
 
     /// <summary>
-    /// For runs by number of clients: the comparison that did the same work with one number, which is a point of their
-    /// curve.
+    /// For runs by number of clients: the comparison that ran the same work with a fixed number of clients. It adds a
+    /// point to the curve.
     /// </summary>
     internal RunGroup? SameWork =>
         _sameWork is { } work
@@ -72,8 +72,8 @@ public sealed class RunGroup
             : null;
 
     /// <summary>
-    /// Groups runs by workload and kind, and those by target, where runs of one target with the same number of
-    /// connections are its rounds. Runs of several load machines at the same time are one.
+    /// Groups runs by workload and kind, then by target. A target's runs with the same number of connections are its
+    /// rounds. Concurrent runs from several load generators are merged.
     /// </summary>
     public static IReadOnlyList<RunGroup> Make(IEnumerable<RunResult> runs) =>
         [
@@ -84,14 +84,13 @@ public sealed class RunGroup
             select part,
         ];
 
-    /// <summary>One group of runs that belong together.</summary>
     internal static RunGroup Of(IEnumerable<RunResult> runs)
     {
         RunResult[] all = [.. runs];
         return new RunGroup(all[0].Workload, RunKind.Work, "", all);
     }
 
-    /// <summary>Difference of another target's figure from the first one's; null if one of them has none.</summary>
+    /// <summary>Compares a target with the baseline; null if either has no value.</summary>
     public Change? Compare(TargetRuns other, Func<RunResult, double?> figure) =>
         Change.Of(Baseline.Values(figure), other.Values(figure), Noise(figure), DoubtOf(other, CycleId));
 
@@ -102,23 +101,21 @@ public sealed class RunGroup
         double? Value(RunResult run) => TargetRuns.Find(run, operation) is { Count: > 0 } found ? figure(found) : null;
     }
 
-    /// <summary>By how much a figure differs between equal runs, those of the first target: 0.08 for 8 %.</summary>
+    /// <summary>The baseline's run-to-run variation in a measurement (0.08 is 8 %).</summary>
     public double Noise(Func<RunResult, double?> figure) =>
         Change.Spread([.. Baseline.Values(figure), .. Control?.Values(figure) ?? []]);
 
-    /// <summary>A run has so few of an operation that its latency depends on chance.</summary>
+    /// <summary>True if a run has too few samples of an operation for a reliable latency.</summary>
     internal static bool AreFew(IEnumerable<RunResult> runs, string operation) =>
         runs.Any(run => (TargetRuns.Find(run, operation)?.Count ?? 0) < FewestCompared);
 
-    /// <summary>Reasons against a comparison that do not depend on the figures.</summary>
+    /// <summary>Reasons not to compare that do not depend on the measured values.</summary>
     private Doubt DoubtOf(TargetRuns other, string operation) =>
         Baseline.Failures is { AreTooMany: true } || other.Failures is { AreTooMany: true } ? Doubt.Failed
         : AreFew([.. Baseline.Rounds, .. other.Rounds], operation) ? Doubt.Few
         : Doubt.None;
 
-    /// <summary>
-    /// Ways in which the runs were not the same work, in words; none when their figures can be compared.
-    /// </summary>
+    /// <summary>Describes how the runs differ in their setup; empty if they are comparable.</summary>
     public IReadOnlyList<string> Differences()
     {
         List<string> differences = [];
@@ -143,15 +140,14 @@ public sealed class RunGroup
             string[] values = [.. Runs.Select(value).Distinct()];
             if (values.Length > 1)
                 differences.Add(
-                    $"{what} {string.Join(" against ", values.Select(one => one.Length == 0 ? "none" : one))}"
+                    $"{what} {string.Join(" vs. ", values.Select(one => one.Length == 0 ? "none" : one))}"
                 );
         }
     }
 
-    /// <summary>An operation's name for people.</summary>
+    /// <summary>An operation's display name.</summary>
     public static string Display(string operation) => operation == CycleId ? "cycle" : operation;
 
-    /// <summary>Name of one round.</summary>
     public static string NameOf(TargetRuns target, RunResult run) =>
         target.Rounds.Count == 1 ? target.Label : $"{target.Label}, round {target.Rounds.ToList().IndexOf(run) + 1}";
 
@@ -171,7 +167,7 @@ public sealed class RunGroup
     ];
 
     /// <summary>
-    /// txn_pooling describes the workload's target, and is meant to differ; each round has its own seed.
+    /// Arguments that are expected to differ: txn_pooling describes the target, and each round has its own seed.
     /// </summary>
     private static IReadOnlyList<string> OwnArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
 
@@ -193,7 +189,7 @@ public sealed class RunGroup
         let kind = KindOf(run)
         let title = run.Title ?? ""
 
-        // Curves and rates of other arguments are other curves; of the rest it is a warning.
+        // Different arguments produce separate curves and rate sections. In a comparison they only cause a warning.
         let work = kind == RunKind.Work ? "" : OwnWork(run)
         group run by (kind, title, work) into part
         orderby part.Key.kind, part.Min(run => run.StartTime)
@@ -221,7 +217,7 @@ public sealed class RunGroup
                     new TargetRuns(
                         key.Target,
                         keys.Count(other => other.Target == key.Target) > 1 ? key.Connections : null,
-                        // A managed run has the same blue alone as next to a direct one.
+                        // A pooled run keeps its color even if there is no direct run.
                         keys.Length == 1
                         && key.Target != DirectTarget
                             ? 1

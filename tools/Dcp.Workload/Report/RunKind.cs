@@ -3,12 +3,12 @@ namespace Dcp.Workload.Report;
 /// <summary>Purpose of a run. Runs of different kinds are never compared with each other.</summary>
 public enum RunKind
 {
-    /// <summary>A number of clients, each as fast as it can.</summary>
+    /// <summary>A fixed number of unthrottled clients.</summary>
     Work,
 
-    /// <summary>One number of clients after the other.</summary>
+    /// <summary>A series of steps with different numbers of clients.</summary>
     Clients,
 
-    /// <summary>A fixed number of cycles a second.</summary>
+    /// <summary>A fixed number of cycles per second.</summary>
     Rate,
 }

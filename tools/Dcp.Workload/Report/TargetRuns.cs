@@ -3,22 +3,25 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>One of the things that were connected to, with all its rounds. Its figures are medians over them.</summary>
+/// <summary>All rounds against one target. Its values are medians across the rounds.</summary>
 public sealed class TargetRuns
 {
-    /// <summary>So many targets have a colour of their own.</summary>
+    /// <summary>The number of distinct target colors.</summary>
     private const int Colours = 5;
 
     private readonly int _index;
 
-    /// <param name="name">As in the results.</param>
-    /// <param name="connections">Tells it from others of that name; null where there are none.</param>
+    /// <param name="name">The target's name in the result files.</param>
+    /// <param name="connections">Distinguishes targets with the same name; null if the name is unique.</param>
     internal TargetRuns(string name, int? connections, int index, IReadOnlyList<RunResult> rounds)
     {
         var suffix = connections is { } count ? $", {Numbers.Whole(count)} connections" : "";
         Name = name + suffix;
         Label = LabelOf(name) + suffix;
-        Way = LabelOf(name) == name ? $"with {Name}" : Label;
+        Way =
+            name == RunGroup.DirectTarget ? $"without a pooler{suffix}"
+            : LabelOf(name) == name ? $"with {Name}"
+            : Label;
         _index = index;
         Rounds = rounds;
         Operations =
@@ -31,28 +34,28 @@ public sealed class TargetRuns
         Connect = Median(rounds[0].Connect.Id, run => run.Connect, rounds);
     }
 
-    /// <summary>As in the results, for programs.</summary>
+    /// <summary>The name for machine-readable output, as in the result files.</summary>
     public string Name { get; }
 
-    /// <summary>For headings: <c>directly</c>, <c>through dcp</c>, or the name that its user gave.</summary>
+    /// <summary>For headings: <c>direct</c>, <c>through dcp</c>, or the name that the user chose.</summary>
     public string Label { get; }
 
-    /// <summary>For sentences: <c>directly</c>, <c>through dcp</c>, <c>with pgbouncer</c>.</summary>
+    /// <summary>For sentences: <c>without a pooler</c>, <c>through dcp</c>, <c>with pgbouncer</c>.</summary>
     public string Way { get; }
 
-    /// <summary>Class of its colour in the page.</summary>
+    /// <summary>The CSS class that gives the target its color.</summary>
     public string Role => $"t{_index % Colours}";
 
     /// <summary>In the order in which they ran.</summary>
     public IReadOnlyList<RunResult> Rounds { get; }
 
     /// <summary>
-    /// The round in the middle by throughput, of which charts are drawn: a real one, as seconds of several cannot be
-    /// put together.
+    /// The round with the median throughput. Charts show this one, because the time series of several rounds cannot be
+    /// combined.
     /// </summary>
     public RunResult Typical => Rounds.OrderBy(RunFigures.CyclesPerSecond).ElementAt((Rounds.Count - 1) / 2);
 
-    /// <summary>Operations with the medians of all their figures.</summary>
+    /// <summary>Each operation's statistics, as medians across the rounds.</summary>
     public IReadOnlyList<OperationResult> Operations { get; }
 
     public OperationResult Connect { get; }
@@ -64,10 +67,10 @@ public sealed class TargetRuns
 
     public Figure? Of(Func<RunResult, double?> figure) => Figure.Of(Rounds.Select(figure));
 
-    /// <summary>A figure of each round that has it.</summary>
+    /// <summary>A measurement's value in each round that has one.</summary>
     public double[] Values(Func<RunResult, double?> figure) => [.. Rounds.Select(figure).OfType<double>()];
 
-    /// <summary>A figure of an operation with its range over the rounds.</summary>
+    /// <summary>A statistic of an operation, with its range across the rounds.</summary>
     public Figure? Of(string operation, Func<OperationResult, double> figure) =>
         Of(run => Find(run, operation) is { } found ? figure(found) : null);
 
@@ -77,7 +80,6 @@ public sealed class TargetRuns
     private static string LabelOf(string name) =>
         name switch
         {
-            RunGroup.DirectTarget => "directly",
             RunGroup.ManagedTarget or "dcp" => "through dcp",
             _ => name,
         };

@@ -4,14 +4,16 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Report;
 
 /// <summary>
-/// Parts of a mean cycle's time, in milliseconds. Unknown parts are null and are included in <see cref="Rest"/>.
+/// The breakdown of the mean cycle time, in milliseconds. Unknown parts are null and are included in
+/// <see cref="Rest"/>.
 /// </summary>
-/// <param name="Connect">Opening connections, spread over all cycles; not part of a cycle's latency.</param>
-/// <param name="Pause">Between the operations: the workload's own pauses.</param>
-/// <param name="PoolWait">For a server of the pool.</param>
-/// <param name="Execution">In the database's executor, with its waits for locks.</param>
+/// <param name="Connect">Connect time, averaged over all cycles. Not part of the cycle latency.</param>
+/// <param name="Pause">The workload's think time between operations.</param>
+/// <param name="PoolWait">Time spent waiting for a server connection.</param>
+/// <param name="Execution">Time in the database's executor, including lock waits.</param>
 /// <param name="Commit">
-/// For the WAL of a commit that is no statement of its own, from one look a second: with few samples a rough estimate.
+/// Time spent waiting for the WAL flush of implicit commits. It is sampled once a second, so it is rough for short
+/// runs.
 /// </param>
 /// <param name="Rest">Everything else: network, scheduling, pooler, client, and unknown parts.</param>
 internal sealed record TimeParts(
@@ -33,15 +35,15 @@ internal sealed record TimeParts(
             run.Operations.Where(operation => operation.Id != RunGroup.CycleId)
                 .Sum(operation => operation.Count * operation.MeanMs) / counted;
 
-        // Pooler and database count everything.
+        // The pooler and the database also count the cycles that began during the warm-up.
         var cycles = RunFigures.CyclesDone(run);
         double? execution =
             run.Statements.Count > 0
                 ? Math.Min(operations, run.Statements.Sum(statement => statement.TotalMs) / cycles)
                 : null;
 
-        // Sessions that wait, times seconds: session-seconds. A COMMIT that is a statement is in the executor's time
-        // already.
+        // The integral of waiting sessions is in session-seconds. An explicit COMMIT is already included in the
+        // execution time.
         var isStatement = RunFigures.Mean(run, MetricTable.CommitMean) is not null;
         double? commit =
             !isStatement
@@ -50,7 +52,7 @@ internal sealed record TimeParts(
                 ? Math.Min(operations - executed, 1000 * waiting / cycles)
                 : null;
 
-        // Results of earlier versions have the waits of the whole warm-up, which would be longer than the cycle.
+        // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
         var left = operations - (execution ?? 0) - (commit ?? 0);
         double? wait = run.PoolWait is { } known ? Math.Min(left, known.TotalMs / cycles) : null;
         return new TimeParts(

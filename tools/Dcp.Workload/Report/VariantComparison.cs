@@ -2,12 +2,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>
-/// The same workload with its payloads stored in several ways, the first of which is JSONB with its index.
-/// </summary>
+/// <summary>Variants of a workload that store the payload in different formats. Indexed JSONB comes first.</summary>
 internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant> Variants)
 {
-    // Endings of the workloads' names, and what they mean.
+    // Workload name suffixes and their display names.
     private static readonly (string Suffix, string Name)[] Known =
     [
         ("-jsonb", "JSONB"),
@@ -15,7 +13,7 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
         ("-text", "text"),
     ];
 
-    /// <summary>Those of a workload that ran in more than one way.</summary>
+    /// <summary>Finds the workloads that ran in more than one variant.</summary>
     public static IEnumerable<VariantComparison> Find(IReadOnlyList<RunGroup> groups) =>
         from one in groups
         where one.Kind == RunKind.Work
@@ -27,7 +25,7 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
             .. variants.OrderBy(variant => Array.FindIndex(Known, known => known.Name == variant.Name)),
         ]);
 
-    /// <summary>Targets on which at least two ran.</summary>
+    /// <summary>Targets on which at least two variants ran.</summary>
     public IEnumerable<string> Targets =>
         Variants
             .SelectMany(variant => variant.Group.Targets.Select(target => target.Label))
@@ -35,13 +33,13 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
             .Where(same => same.Count() > 1)
             .Select(same => same.Key);
 
-    /// <summary>Difference of a variant's figure from the first one's on the same target.</summary>
+    /// <summary>Compares a variant with the first one on the same target.</summary>
     public static Change? Compare(Variant first, Variant other, string target, Func<RunResult, double?> figure) =>
         first.On(target) is { } before && other.On(target) is { } after
             ? Change.Of(before.Values(figure), after.Values(figure), first.Group.Noise(figure))
             : null;
 
-    /// <param name="Name">For people.</param>
+    /// <param name="Name">The display name.</param>
     internal sealed record Variant(string Name, RunGroup Group)
     {
         public TargetRuns? On(string target) => Group.Targets.FirstOrDefault(one => one.Label == target);

@@ -1,14 +1,12 @@
 namespace Dcp.Workload.Results;
 
-/// <summary>
-/// One level of a run that has several: its own figures, as <see cref="RunResult"/> has them for the whole.
-/// </summary>
+/// <summary>The results of one level (a step or a phase) of a run. The fields match <see cref="RunResult"/>.</summary>
 public sealed record LevelResult
 {
-    /// <summary>Client connections over all workers.</summary>
+    /// <summary>Total client connections of all workers.</summary>
     public required int Connections { get; init; }
 
-    /// <summary>Cycles a second that were asked for; null for as many as there could be.</summary>
+    /// <summary>The requested cycles per second; null if unthrottled.</summary>
     public double? Rate { get; init; }
 
     public required DateTimeOffset StartTime { get; init; }
@@ -36,7 +34,7 @@ public sealed record LevelResult
     public PoolWait? PoolWait { get; init; }
 
     /// <summary>
-    /// This level as a run of its own, everything else taken from the <paramref name="whole"/>; without samples.
+    /// Presents this level as a run without samples. Other fields come from <paramref name="whole"/>.
     /// </summary>
     public RunResult AsRun(RunResult whole)
     {

@@ -1,13 +1,14 @@
 namespace Dcp.Workload.Results;
 
 /// <summary>
-/// Latencies of one operation over a whole run, merged over all workers. The histogram travels along (HdrHistogram's
-/// compressed V2 form, base64, values in microseconds), so that results can be merged again without averaging
-/// percentiles.
+/// An operation's latencies for a whole run, merged across workers. The histogram is included (HdrHistogram's
+/// compressed V2 format, base64, microseconds), so that results can be merged without averaging percentiles.
 /// </summary>
 /// <param name="Count">Number of executions.</param>
-/// <param name="Skipped">Number of cycles that did not include the operation because of its frequency. Null in results
-/// of versions that counted those as executed in no time.</param>
+/// <param name="Skipped">
+/// Number of cycles that skipped the operation because of its frequency. Null in older result files, which counted
+/// those as taking no time.
+/// </param>
 public sealed record OperationResult(
     string Id,
     int Threads,

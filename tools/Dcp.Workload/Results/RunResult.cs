@@ -1,16 +1,16 @@
 namespace Dcp.Workload.Results;
 
 /// <summary>
-/// One run of a workload against one target, as written to <c>NAME.run.json</c>. Reports and comparisons are made from
-/// these files alone, so everything a reader needs to judge the figures is in here, and no secret is.
-/// All times are UTC; all latencies are milliseconds.
+/// One run of a workload against one target, as stored in <c>NAME.run.json</c>. Reports are built from these files
+/// alone, so they hold everything needed to judge the results, but no passwords. Times are UTC, and latencies are in
+/// milliseconds.
 /// </summary>
 public sealed record RunResult
 {
-    /// <summary>Value of <see cref="Partial"/> for a run that its user ended.</summary>
+    /// <summary>Value of <see cref="Partial"/> for a run that the user stopped.</summary>
     public const string Interrupted = "interrupted";
 
-    /// <summary>Version of this file's form; a reader refuses one that it does not know.</summary>
+    /// <summary>Version of the file format. Readers reject unknown versions.</summary>
     public int Schema { get; init; } = 1;
 
     /// <summary>Name of the run, unique within its directory (<c>flights.direct.1</c>).</summary>
@@ -22,7 +22,7 @@ public sealed record RunResult
     /// <summary>Purpose of the run, as a heading; null for the default of its kind.</summary>
     public string? Title { get; init; }
 
-    /// <summary>Number of the round in a comparison, from 1; null outside of one.</summary>
+    /// <summary>The round of a comparison, starting at 1; null for a standalone run.</summary>
     public int? Round { get; init; }
 
     public required string Workload { get; init; }
@@ -33,7 +33,7 @@ public sealed record RunResult
     /// <summary>Product and version of the server (<c>PostgreSQL 15.18</c>, <c>CockroachDB v25.2.1</c>).</summary>
     public required string ServerVersion { get; init; }
 
-    /// <summary>The workload's arguments after defaults, by name.</summary>
+    /// <summary>The workload's arguments, including defaults.</summary>
     public required IReadOnlyDictionary<string, string> Arguments { get; init; }
 
     /// <summary>Runner options that a reader needs to repeat the run (iterations, duration, ramp, rate ...).</summary>
@@ -42,7 +42,7 @@ public sealed record RunResult
     /// <summary>Worker processes.</summary>
     public required int Workers { get; init; }
 
-    /// <summary>Client connections over all workers.</summary>
+    /// <summary>Total client connections of all workers.</summary>
     public required int Connections { get; init; }
 
     public required DateTimeOffset StartTime { get; init; }
@@ -58,54 +58,43 @@ public sealed record RunResult
     /// <summary>Time to open a connection, login included.</summary>
     public required OperationResult Connect { get; init; }
 
-    /// <summary>
-    /// Delay of the cycles' start under a target rate (included in their latency); null without a rate.
-    /// </summary>
+    /// <summary>Schedule lag at a fixed rate, which is included in cycle latency; null without a rate.</summary>
     public OperationResult? Lag { get; init; }
 
     /// <summary>
-    /// The first cycle of each client, all at once on sessions that had done nothing yet; warm-up or not. Null where
-    /// clients do not start at once.
+    /// Latency of each client's first cycle (the cold start), even during a warm-up. Null if the clients do not start
+    /// at once.
     /// </summary>
     public OperationResult? First { get; init; }
 
-    /// <summary>
-    /// Delay of the workers' timers: time that the clients waited for a core, which is part of each latency.
-    /// </summary>
+    /// <summary>Timer delay in the workers: time spent waiting for a CPU, which inflates every latency.</summary>
     public OperationResult? Late { get; init; }
 
-    /// <summary>This run repeats the first target of a comparison, to show how much equal runs differ.</summary>
+    /// <summary>True if this run repeats a comparison's baseline to measure run-to-run variation.</summary>
     public bool IsControl { get; init; }
 
-    /// <summary>
-    /// The levels of a run with a schedule of levels, in its order, of which the figures above are the sum; empty for
-    /// any other.
-    /// </summary>
+    /// <summary>The run's steps or phases, in order; empty if it has none. The fields above are their totals.</summary>
     public IReadOnlyList<LevelResult> Levels { get; init; } = [];
 
     /// <summary>Errors by operation and SQLSTATE; empty when there were none.</summary>
     public required IReadOnlyList<ErrorCount> Errors { get; init; }
 
-    /// <summary>Transactions retried after 40001, in all.</summary>
+    /// <summary>Total retries after a serialization failure or a deadlock.</summary>
     public required long Retries { get; init; }
 
-    /// <summary>Connections that were lost and opened again.</summary>
+    /// <summary>Connections that were lost and reopened.</summary>
     public required long Reconnects { get; init; }
 
-    /// <summary>
-    /// Time that clients waited for a server during the run, from the pooler's console; null without a console.
-    /// </summary>
+    /// <summary>Wait for server connections, from the pooler's console; null if no console was given.</summary>
     public PoolWait? PoolWait { get; init; }
 
-    /// <summary>Events in each second, as seen by the clients.</summary>
+    /// <summary>Per-second counts and latencies, measured by the clients.</summary>
     public required IReadOnlyList<TimelinePoint> Timeline { get; init; }
 
     /// <summary>Samples of the database, the pooler and the host, one per second; empty without sampling.</summary>
     public IReadOnlyList<MetricSample> Samples { get; init; } = [];
 
-    /// <summary>
-    /// New sessions in the seconds before the start, counted below zero: most connections are opened then.
-    /// </summary>
+    /// <summary>New sessions before the run starts, when most connections are opened. Times are negative.</summary>
     public IReadOnlyList<MetricSample> Opening { get; init; } = [];
 
     /// <summary>
@@ -121,11 +110,9 @@ public sealed record RunResult
 /// </summary>
 public sealed record ErrorCount(string Operation, string SqlState, long Count, string Example);
 
-/// <summary>
-/// Waiting for a server connection as the pooler counted it over the run (SHOW STATS, total_wait_time).
-/// </summary>
-/// <param name="TotalMs">All clients' waiting together, ms.</param>
-/// <param name="Assignments">Times a server was given to a client.</param>
+/// <summary>Wait for server connections during a run, as counted by the pooler (SHOW STATS, total_wait_time).</summary>
+/// <param name="TotalMs">Total wait of all clients.</param>
+/// <param name="Assignments">Number of times that a server connection was assigned to a client.</param>
 /// <param name="LongestMs">The longest wait seen in SHOW POOLS (maxwait), ms; sampled once a second.</param>
 public sealed record PoolWait(double TotalMs, long Assignments, double LongestMs);
 
@@ -133,7 +120,7 @@ public sealed record PoolWait(double TotalMs, long Assignments, double LongestMs
 /// <param name="Second">Seconds since the run's start (0 is the first).</param>
 /// <param name="Operation">Operation id, as in <see cref="OperationResult.Id"/>.</param>
 /// <param name="Count">Operations that ended in this second.</param>
-/// <param name="P50Ms">Percentiles of those, merged over workers, ms.</param>
+/// <param name="P50Ms">Their latency percentiles, merged across workers.</param>
 public sealed record TimelinePoint(
     int Second,
     string Operation,
@@ -145,8 +132,8 @@ public sealed record TimelinePoint(
 );
 
 /// <summary>
-/// One reading of everything a sampler knows, at one moment. Names are stable keys (<c>db.sessions.open</c>,
-/// <c>db.cpu.percent</c>, <c>dcp.cpu.percent</c> ...); the sampler's table of metrics gives the unit of each.
+/// The values of all sampled metrics at one moment. Keys are stable (<c>db.sessions.open</c>, <c>db.cpu.percent</c>
+/// ...), and <c>MetricTable</c> gives their units.
 /// </summary>
 /// <param name="Second">Seconds since the run's start, with fractions.</param>
 public sealed record MetricSample(double Second, IReadOnlyDictionary<string, double> Values);

@@ -4,25 +4,22 @@ using System.Text.Json.Serialization;
 namespace Dcp.Workload.Results;
 
 /// <summary>
-/// Reads and writes the file of one run. A file is always complete: it is written under another name in the same
-/// directory, then renamed.
+/// Reads and writes result files. Writes are atomic: a temporary file in the same directory is renamed.
 /// </summary>
 public static class RunResultFile
 {
-    /// <summary>Ending of the files' names; the part before it is the run's name.</summary>
+    /// <summary>Follows the run's name in the file name.</summary>
     public const string Extension = ".run.json";
 
-    /// <summary>The form that is written, and the only one that is read.</summary>
+    /// <summary>The only format version that is read or written.</summary>
     public const int KnownSchema = 1;
 
-    /// <summary>Path of the file for a run of this name in a directory.</summary>
-    /// <exception cref="ArgumentException">The name cannot be a file's name (letters, digits, <c>.</c>, <c>_</c> and
-    /// <c>-</c> can).</exception>
+    /// <exception cref="ArgumentException">The name is not a valid run name.</exception>
     public static string PathFor(string directory, string runName)
     {
         if (!IsValidName(runName))
             throw new ArgumentException(
-                $"'{runName}' cannot name a run: use up to 100 letters, digits, '.', '_' and '-', not starting with '.'."
+                $"Invalid run name '{runName}': use up to 100 letters, digits, '.', '_' or '-', and no leading '.'."
             );
         return Path.Combine(directory, runName + Extension);
     }
@@ -32,12 +29,13 @@ public static class RunResultFile
         && runName[0] != '.'
         && runName.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 
-    /// <summary>The beginning of a name, made of one that may have any characters: that of a script.</summary>
+    /// <summary>Derives a valid run name prefix from arbitrary text, such as a script's name.</summary>
     public static string ValidName(string text) =>
         string.Concat(text.TrimStart('.').Take(60).Select(c => IsValidName($"a{c}") ? c : '-'));
 
-    /// <exception cref="InvalidDataException">Not a run's result, or of a form that this version does not know; the
-    /// message names the file.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The file is invalid or has an unknown format version. The message names the file.
+    /// </exception>
     /// <exception cref="IOException">The file is missing or cannot be read.</exception>
     public static RunResult Read(string path)
     {
@@ -47,21 +45,21 @@ public static class RunResultFile
             using (var document = JsonDocument.Parse(bytes))
                 CheckSchema(document.RootElement, path);
             var result = JsonSerializer.Deserialize(bytes, RunResultJson.Default.RunResult)
-                ?? throw new InvalidDataException($"{path}: not the result of a run: null.");
+                ?? throw new InvalidDataException($"{path}: not a valid result file: null.");
             return Complete(result);
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"{path}: not the result of a run: {e.Message}", e);
+            throw new InvalidDataException($"{path}: not a valid result file: {e.Message}", e);
         }
     }
 
-    /// <summary>The text of a run's file.</summary>
     public static string Format(RunResult result) => JsonSerializer.Serialize(result, RunResultJson.Default.RunResult);
 
-    /// <summary>Writes <paramref name="result"/>, over an older file of that name.</summary>
-    /// <exception cref="IOException">The directory is missing, full or may not be written to; an older file is left as
-    /// it was.</exception>
+    /// <summary>Writes <paramref name="result"/>, replacing any existing file.</summary>
+    /// <exception cref="IOException">
+    /// The directory is missing, full or not writable. An existing file is left unchanged.
+    /// </exception>
     public static void Write(string path, RunResult result)
     {
         var temporary = $"{path}.{Environment.ProcessId}.tmp";
@@ -82,9 +80,7 @@ public static class RunResultFile
         }
     }
 
-    /// <summary>
-    /// A list that an older version did not write is null after reading, whatever its property begins with.
-    /// </summary>
+    /// <summary>Lists that older versions did not write are deserialized as null, despite their initializers.</summary>
     private static RunResult Complete(RunResult read)
     {
         var levels = read.Levels;
@@ -103,15 +99,17 @@ public static class RunResultFile
     private static void CheckSchema(JsonElement root, string path)
     {
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("schema", out var schema))
-            throw new InvalidDataException($"{path}: not the result of a run: it has no \"schema\".");
+            throw new InvalidDataException($"{path}: not a valid result file: it has no \"schema\".");
         if (schema.ValueKind != JsonValueKind.Number || !schema.TryGetInt32(out var number) || number != KnownSchema)
             throw new InvalidDataException(
-                $"{path}: form {schema.GetRawText()} of a run's result is not known here; form {KnownSchema} is."
+                $"{path}: unsupported result file version {schema.GetRawText()} (expected {KnownSchema})."
             );
     }
 }
 
-/// <summary>The JSON form of a run: camel case, every field that is not marked as optional has to be there.</summary>
+/// <summary>
+/// The JSON format of a run: camel case, with every field required unless it is optional in the type.
+/// </summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

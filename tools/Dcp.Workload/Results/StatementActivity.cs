@@ -2,14 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Workload.Results;
 
-/// <summary>Statistics of the database about one statement over a run, for all sessions together.</summary>
-/// <param name="Text">The statement with its constants left out, cut to a readable length.</param>
-/// <param name="TotalMs">Time in the executor, waits for locks included, ms; without the way to the client and
-/// back.</param>
+/// <summary>The database's statistics for one statement during a run, summed across sessions.</summary>
+/// <param name="Text">The normalized statement, truncated to a readable length.</param>
+/// <param name="TotalMs">Execution time, including lock waits but not the round trip to the client.</param>
 /// <param name="Rows">Rows returned or changed.</param>
 /// <param name="ContentionMs">
-/// Waiting for others' locks, all executions together, ms: counted by CockroachDB, estimated from one look a second by
-/// PostgreSQL; null when unknown.
+/// Total lock wait; null if unknown. CockroachDB measures it. On PostgreSQL it is estimated from one sample per second.
 /// </param>
 public sealed record StatementActivity(string Text, long Calls, double TotalMs, long Rows, double? ContentionMs = null)
 {

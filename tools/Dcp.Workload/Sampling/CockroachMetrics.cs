@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Translates CockroachDB's metrics (docs: Metrics; names as in <c>_status/vars</c>, latencies in nanoseconds, memory
-/// in bytes) into ours. Not yet tested with a real node.
+/// Maps CockroachDB's metrics to those of <see cref="MetricTable"/>. Names are as in <c>_status/vars</c> (docs:
+/// Metrics), with latencies in nanoseconds and memory in bytes. Not tested against a real node.
 /// </summary>
-/// <param name="nodes">Number of nodes whose pages are read together; their counters are added up.</param>
-/// <param name="hosts">On how many hosts they run.</param>
+/// <param name="nodes">Number of nodes that are scraped together. Their counters are summed.</param>
+/// <param name="hosts">Number of hosts that the nodes run on.</param>
 internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hosts = 1)
 {
     private const double Nano = 1e-6;
@@ -53,7 +53,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         ("sql_service_latency_bucket", MetricTable.ServiceP50, MetricTable.ServiceP99),
         ("exec_latency_bucket", MetricTable.KvP50, MetricTable.KvP99),
         ("storage_wal_fsync_latency_bucket", null, MetricTable.WalSyncP99),
-        // commandcommit measures how commands are applied, in spite of its name.
+        // Not commandcommit, which despite its name measures the time to apply commands.
         ("raft_process_logcommit_latency_bucket", MetricTable.CommitP50, MetricTable.CommitP99),
         ("admission_wait_durations_kv_bucket", null, MetricTable.QueueP99),
         ("go_scheduler_latency_bucket", MetricTable.SchedulingP50, MetricTable.SchedulingP99),
@@ -69,8 +69,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         foreach (var (name, factor, key) in Gauges)
             values.SetKnown(key, page.Values.TryGetValue(name, out var value) ? value : null, factor);
 
-        // Each node's share of its host's processors, and what each host has read and written, as each of its nodes
-        // sees it.
+        // Each node reports its own share of the host's CPU, but the disk I/O of the whole host.
         values.SetKnown(MetricTable.DatabaseCpu, page.Values.TryGetValue(Cpu, out var cpu) ? cpu : null, 100.0 / hosts);
         var growth = _counters.Update(page.Values);
         values.SetKnown(MetricTable.Queries, growth.Rate(Statements));
@@ -97,8 +96,8 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
     }
 
     /// <summary>
-    /// The exhausted durations count microseconds up to version 25 and nanoseconds from 26.1 on. Null for an unknown
-    /// version: a figure that may be wrong by a thousand is worse than none.
+    /// The exhausted durations are in microseconds up to version 25 and in nanoseconds from 26.1. Null for an unknown
+    /// version, because no value is better than one that may be off by a factor of 1,000.
     /// </summary>
     internal static double? DurationToMs(string version)
     {
@@ -113,7 +112,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         return year >= 26 ? 1e-6 : 1e-3;
     }
 
-    // txn_restarts itself is a histogram: its sum and count are no causes.
+    // txn_restarts itself is a histogram, so its sum and count are not restart causes.
     private static bool IsCounter(string name) =>
         !name.EndsWith("_sum", StringComparison.Ordinal) && !name.EndsWith("_count", StringComparison.Ordinal);
 

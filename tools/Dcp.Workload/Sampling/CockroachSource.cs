@@ -3,8 +3,8 @@ using System.Net.Security;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Metrics of CockroachDB's nodes, from <c>/_status/vars</c> of their HTTP ports, which requires no login. Only
-/// includes the nodes that the user named. Only tested with a mock.
+/// Scrapes <c>/_status/vars</c>, which needs no login, on the CockroachDB nodes that the user named. Tested only
+/// against a mock.
 /// </summary>
 internal sealed class CockroachSource : ISampleSource
 {
@@ -16,12 +16,12 @@ internal sealed class CockroachSource : ISampleSource
     private readonly string _version;
     private readonly CockroachMetrics _metrics;
 
-    /// <param name="nodes">Addresses of the HTTP ports: port 8080 by default.</param>
+    /// <param name="nodes">The nodes' HTTP addresses (port 8080 by default).</param>
     /// <param name="version">The server's version string; some metrics have different units in different
     /// versions.</param>
     public CockroachSource(IReadOnlyList<Uri> nodes, string version, TimeProvider time)
     {
-        // A node's certificate is signed by its cluster's own authority; it is for the right name all the same.
+        // A node's certificate is signed by the cluster's own CA, so only the host name can be verified.
         SocketsHttpHandler handler = new();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;

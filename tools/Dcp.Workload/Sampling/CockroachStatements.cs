@@ -5,16 +5,16 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// CockroachDB's statistics of statements, <c>crdb_internal.statement_statistics</c> (docs: crdb_internal). They are
-/// read only at the beginning and the end of sampling, because reading them puts load on the cluster. Requires the
-/// privilege VIEWACTIVITY or VIEWACTIVITYREDACTED. Not yet tested with a real node.
+/// Statement statistics from <c>crdb_internal.statement_statistics</c> (docs: crdb_internal). They are read only when
+/// sampling starts and ends, because the query is expensive. Requires the VIEWACTIVITY or VIEWACTIVITYREDACTED
+/// privilege. Not tested against a real node.
 /// </summary>
 internal sealed class CockroachStatements(NpgsqlDataSource data) : SqlSource(data)
 {
     private const int LongestText = 600;
     private const int MostStatements = 40;
 
-    // Latencies are in seconds there, as means over the executions; contention is measured in a sample of them.
+    // The view has mean latencies in seconds. Contention is measured for only a sample of the executions.
     private const string Query = """
         select metadata->>'query',
             sum(n)::float8,

@@ -6,11 +6,8 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Sampling;
 
-/// <summary>
-/// A pooler's console, dcp's or PgBouncer's: SHOW POOLS and SHOW STATS over one connection, which it opens again when
-/// lost.
-/// </summary>
-/// <param name="database">The only one to look at; null for all but the console's own.</param>
+/// <summary>Polls SHOW POOLS and SHOW STATS on the admin console of dcp or PgBouncer, reconnecting if needed.</summary>
+/// <param name="database">The database to sample; null for all except the console itself.</param>
 internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvider time) : ISampleSource
 {
     private const string ConsoleDatabase = "pgbouncer";
@@ -24,7 +21,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     private double _assignments;
     private double _lastAssignments;
 
-    /// <summary>Asks a first time, to see that it is a pooler's console.</summary>
+    /// <summary>Queries once to verify that the URI leads to an admin console.</summary>
     /// <exception cref="WorkloadFailedException">The console cannot be reached or does not answer.</exception>
     public async Task TryAsync(CancellationToken cancellation)
     {
@@ -37,13 +34,12 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
-            throw new WorkloadFailedException($"the console {uri.WithoutPassword} does not answer: {e.Message}", e);
+            throw new WorkloadFailedException($"cannot query the console {uri.WithoutPassword}: {e.Message}", e);
         }
     }
 
     /// <summary>
-    /// Waiting from <paramref name="start"/> on, without that of the warm-up, whose cycles are not counted; null if it
-    /// was not read twice.
+    /// The pool wait since <paramref name="start"/>, which excludes the warm-up; null with fewer than two readings.
     /// </summary>
     public PoolWait? WaitSince(DateTimeOffset start)
     {
@@ -80,7 +76,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         }
     }
 
-    /// <summary>Reads the rest of the waiting.</summary>
+    /// <summary>Takes a final reading, so that the last waits are counted.</summary>
     public Task FinishAsync(CancellationToken cancellation) =>
         ReadAsync(new Dictionary<string, double>(), cancellation);
 
@@ -124,7 +120,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         _readings.Add(new Reading(time.GetUtcNow(), _wait, _assignments, _maxWaitMs));
     }
 
-    /// <summary>A counter that fell began again, as after a restart of the pooler.</summary>
+    /// <summary>A counter that decreased has been reset, for example by a restart of the pooler.</summary>
     private static double Grown(double total, ref double last)
     {
         var grown = total >= last ? total - last : total;

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Sampling;
 
-/// <summary>Turns a counter that only grows into a rate between two readings.</summary>
+/// <summary>Turns a monotonic counter into a rate between two readings.</summary>
 internal sealed class CounterRate(TimeProvider time)
 {
     private double _lastTotal;
@@ -8,11 +8,11 @@ internal sealed class CounterRate(TimeProvider time)
     private bool _started;
 
     /// <summary>
-    /// Growth per second since the last reading; null on the first one and after a reset of the counter.
+    /// Increase per second since the last reading; null on the first reading and after a counter reset.
     /// </summary>
     public double? Update(double total) => Update(total, time.GetTimestamp());
 
-    /// <summary>The same of a total that was read at another moment than now.</summary>
+    /// <summary>Overload for a total that was read at the given timestamp.</summary>
     public double? Update(double total, long now)
     {
         var seconds = time.GetElapsedTime(_lastTime, now).TotalSeconds;

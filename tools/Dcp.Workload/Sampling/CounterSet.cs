@@ -1,15 +1,14 @@
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Several growing counters that are read together. Growth is unknown on the first reading, and after a reset of a
-/// counter.
+/// Monotonic counters that are read together. The increase is unknown on the first reading and after a counter reset.
 /// </summary>
 internal sealed class CounterSet(TimeProvider time)
 {
     private IReadOnlyDictionary<string, double> _last = new Dictionary<string, double>();
     private long _lastTime;
 
-    /// <summary>Growth since the last reading.</summary>
+    /// <summary>Returns the increase since the last reading.</summary>
     public CounterGrowth Update(IReadOnlyDictionary<string, double> totals)
     {
         var now = time.GetTimestamp();
@@ -27,14 +26,16 @@ internal sealed class CounterSet(TimeProvider time)
     }
 }
 
-/// <summary>By how much counters grew between two readings.</summary>
+/// <summary>The increase of counters between two readings.</summary>
 internal sealed class CounterGrowth(double seconds, IReadOnlyDictionary<string, double> growth)
 {
-    /// <summary>Growth per second of the counters together; null when one of them is not known.</summary>
+    /// <summary>Combined increase per second; null if any of the counters is unknown.</summary>
     public double? Rate(params IEnumerable<string> names) =>
         seconds > 0 && names.All(growth.ContainsKey) ? names.Sum(name => growth[name]) / seconds : null;
 
-    /// <summary>Growth of one counter for each step of another (a mean); null when the other stood still.</summary>
+    /// <summary>
+    /// Increase of one counter divided by that of another (a mean); null if the latter did not change.
+    /// </summary>
     public double? Each(string total, string count) =>
         growth.TryGetValue(total, out var grown) && growth.TryGetValue(count, out var steps) && steps > 0
             ? grown / steps

@@ -16,8 +16,7 @@ internal sealed class HistogramGrowth
         if (before is null || cumulated.Count == 0)
             return null;
 
-        // The server may omit buckets that have not counted anything yet: a missing one has the value of the next lower
-        // one.
+        // The server may omit empty buckets. A missing bucket has the cumulative count of the next lower one.
         List<(double Bound, double Count)> grown = [];
         double carried = 0;
         foreach (var (bound, total) in cumulated)

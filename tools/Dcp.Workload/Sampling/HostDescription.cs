@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Workload.Sampling;
 
-/// <summary>
-/// The machine in a few words, for the reader of a result: cores, processor, memory, kernel. Not its name.
-/// </summary>
+/// <summary>Describes the machine's cores, CPU model, memory and kernel. The host name is omitted.</summary>
 internal static class HostDescription
 {
     public static string Read()

@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// The whole host, all who run on it: CPU (<c>/proc/stat</c>), waiting for CPU (<c>/proc/pressure/cpu</c>, where the
-/// kernel has it), reads and writes that its disks completed (<c>/proc/diskstats</c>).
+/// Host-wide metrics: CPU (<c>/proc/stat</c>), CPU pressure (<c>/proc/pressure/cpu</c>, if available), and completed
+/// disk reads and writes (<c>/proc/diskstats</c>).
 /// </summary>
 internal sealed class HostSource : ISampleSource
 {
@@ -35,7 +35,7 @@ internal sealed class HostSource : ISampleSource
         values.SetKnown(MetricTable.DiskReads, growth.Rate("reads"));
         values.SetKnown(MetricTable.DiskWrites, growth.Rate("writes"));
 
-        // Microseconds in each second, as percent.
+        // Converts microseconds per second to percent.
         values.SetKnown(MetricTable.HostCpuPressure, growth.Rate("pressure"), 1e-4);
         return Task.CompletedTask;
     }

@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Sampling;
 
-/// <summary>Something that can be read once a second. Used by one reader at a time.</summary>
+/// <summary>A source of metrics that is polled once a second. Not thread-safe.</summary>
 internal interface ISampleSource : IAsyncDisposable
 {
     /// <summary>

@@ -3,15 +3,15 @@ using System.Globalization;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Finds the process of this host that listens on a TCP port, from <c>/proc</c>; others' only as root.
+/// Finds the local process that listens on a TCP port, using <c>/proc</c>. Only root can find other users' processes.
 /// </summary>
 internal static class ListeningProcess
 {
     private const string Listening = "0A";
 
     /// <summary>
-    /// Finds the ID of the process that listens on a port; null if there is none or it is not visible. Of several, the
-    /// parent of the others.
+    /// Returns the listener's process ID; null if none is visible. If there are several, returns the lowest, which is
+    /// normally the parent.
     /// </summary>
     public static int? Find(int port, string root = "/proc")
     {

@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// The keys of <see cref="Results.MetricSample.Values"/>, which stay the same from version to version. CPU is in
-/// percent of all of the host's cores, so that shares of one host can be added up.
+/// The keys of <see cref="Results.MetricSample.Values"/>, which are stable across versions. CPU is a percentage of all
+/// cores, so that the values for one host can be summed.
 /// </summary>
 internal static class MetricTable
 {
@@ -20,13 +20,13 @@ internal static class MetricTable
     public static readonly string NewSessions = Add("db.sessions.rate", "/s");
     public static readonly string FailedSessions = Add("db.sessions.failed.rate", "/s");
 
-    /// <summary>Active sessions beyond the number of cores.</summary>
+    /// <summary>Active sessions in excess of the number of cores.</summary>
     public static readonly string BeyondCores = Add("db.sessions.beyond_cores", "");
 
     /// <summary>Active sessions waiting for a lock (Lock).</summary>
     public static readonly string WaitsLock = Add("db.waits.lock", "");
 
-    /// <summary>Active sessions waiting inside the server (LWLock).</summary>
+    /// <summary>Active sessions waiting for a lightweight lock (LWLock).</summary>
     public static readonly string WaitsLwLock = Add("db.waits.lwlock", "");
 
     /// <summary>Active sessions waiting for the disk (IO).</summary>
@@ -35,7 +35,7 @@ internal static class MetricTable
     /// <summary>Active sessions waiting for something else.</summary>
     public static readonly string WaitsOther = Add("db.waits.other", "");
 
-    /// <summary>Active sessions that run or wait for a core.</summary>
+    /// <summary>Active sessions that are running or waiting for a CPU.</summary>
     public static readonly string WaitsNone = Add("db.waits.none", "");
 
     /// <summary>Sessions waiting for a commit to reach the disk.</summary>
@@ -59,25 +59,25 @@ internal static class MetricTable
     public static readonly string BlockReads = Add("db.reads.rate", "/s");
     public static readonly string BlockWrites = Add("db.writes.rate", "/s");
 
-    /// <summary>Blocks that sessions had to write themselves, per second.</summary>
+    /// <summary>Blocks written by client backends, per second.</summary>
     public static readonly string SessionWrites = Add("db.writes.by_sessions.rate", "/s");
 
-    /// <summary>Written by sorts and hashes that had too little memory, per second.</summary>
+    /// <summary>Data that sorts and hashes spilled to disk.</summary>
     public static readonly string TemporaryFiles = Add("db.temporary.rate", "MB/s");
 
-    /// <summary>KV slots exhausted, of each second.</summary>
+    /// <summary>Time per second during which KV slots were exhausted.</summary>
     public static readonly string SlotsExhausted = Add("db.slots_exhausted.ms", "ms");
 
-    /// <summary>IO tokens exhausted, of each second.</summary>
+    /// <summary>Time per second during which IO tokens were exhausted.</summary>
     public static readonly string TokensExhausted = Add("db.tokens_exhausted.ms", "ms");
 
     /// <summary>Admission wait, p99.</summary>
     public static readonly string QueueP99 = Add("db.queue.p99.ms", "ms");
 
-    /// <summary>Processes of the database waiting for a core.</summary>
+    /// <summary>Database processes waiting for a CPU.</summary>
     public static readonly string RunQueue = Add("db.cpu.queue", "");
 
-    /// <summary>Wait for a core before each turn, mean.</summary>
+    /// <summary>Mean wait for a CPU per time slice.</summary>
     public static readonly string SchedulingMean = Add("db.scheduling.mean.ms", "ms");
     public static readonly string SchedulingP50 = Add("db.scheduling.p50.ms", "ms");
     public static readonly string SchedulingP99 = Add("db.scheduling.p99.ms", "ms");
@@ -89,7 +89,7 @@ internal static class MetricTable
     public static readonly string PoolerCpu = Add("dcp.cpu.percent", "% of the host");
     public static readonly string PoolerMemory = Add("dcp.memory.mb", "MB");
 
-    /// <summary>Active clients, with a server or idle.</summary>
+    /// <summary>Clients that have a server connection or are idle.</summary>
     public static readonly string PoolerClientsActive = Add("dcp.clients.active", "");
     public static readonly string PoolerClientsWaiting = Add("dcp.clients.waiting", "");
     public static readonly string PoolerServersActive = Add("dcp.servers.active", "");
@@ -98,7 +98,7 @@ internal static class MetricTable
     public static readonly string LoadCpu = Add("load.cpu.percent", "% of the host");
     public static readonly string HostCpu = Add("host.cpu.percent", "% of the host");
 
-    /// <summary>Time in which a program on the host waited for a core.</summary>
+    /// <summary>Share of time in which at least one process on the host waited for a CPU.</summary>
     public static readonly string HostCpuPressure = Add("host.cpu.pressure.percent", "%");
     public static readonly string DiskReads = Add("host.disk.reads.rate", "/s");
     public static readonly string DiskWrites = Add("host.disk.writes.rate", "/s");
@@ -115,7 +115,7 @@ internal static class MetricTable
 
 internal static class MetricValues
 {
-    /// <summary>Sets a metric when there is a value; a gap stays a gap.</summary>
+    /// <summary>Sets a metric only if the value is known and finite.</summary>
     public static void SetKnown(this IDictionary<string, double> values, string key, double? value, double factor = 1)
     {
         if (value is { } known && double.IsFinite(known))

@@ -8,7 +8,7 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class PostgresActivity(int? cores)
 {
-    // A session whose wait event is ClientRead although it is active has answered and not yet said so.
+    // An active session that waits in ClientRead has sent its response but not yet updated its state.
     private const string Query = """
         select count(*),
             count(*) filter (where state = 'active'),

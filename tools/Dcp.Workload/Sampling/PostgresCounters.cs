@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// PostgreSQL's counters as rates: transactions, sessions, blocks, WAL. Which view has which depends on the version (14
-/// to 19).
+/// PostgreSQL's counters as rates: transactions, sessions, blocks and WAL. The views that hold them depend on the
+/// version (14 to 19).
 /// </summary>
 internal sealed class PostgresCounters(TimeProvider time)
 {
@@ -28,7 +28,7 @@ internal sealed class PostgresCounters(TimeProvider time)
         from pg_stat_database d, pg_stat_wal w, ({Io}) i where d.datname = current_database()
         """;
 
-    // Since 18 the WAL is in pg_stat_io too, and one read or write may be of many blocks: the bytes tell how many.
+    // Since 18, pg_stat_io includes WAL, and one read or write can span many blocks, so blocks are derived from bytes.
     private const string Views18 = $"""
         select {Common}, i.reads, i.writes, i.session_writes, i.syncs, i.sync_time
         from pg_stat_database d, ({Io18}) i where d.datname = current_database()
@@ -68,9 +68,10 @@ internal sealed class PostgresCounters(TimeProvider time)
         Translate(totals, columns["timed"] is true, columns["wal_timed"] is true, values);
     }
 
-    /// <param name="isTimed">The server measures the time of reading blocks; otherwise it reports 0, which must be
-    /// ignored.</param>
-    /// <param name="isWalTimed">The same for syncs of the WAL.</param>
+    /// <param name="isTimed">
+    /// True if the server times block reads. Otherwise it reports 0, which must be ignored.
+    /// </param>
+    /// <param name="isWalTimed">The same for WAL syncs.</param>
     internal void Translate(
         IReadOnlyDictionary<string, double> totals,
         bool isTimed,

@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// PostgreSQL's statistics views, for the connection's database: some short queries a second over one connection, whose
-/// own session is left out of the counts. Others' sessions are seen in full by members of <c>pg_monitor</c> only.
+/// Polls PostgreSQL's statistics views for the current database, excluding the sampler's own session. Only members of
+/// <c>pg_monitor</c> see the details of other users' sessions.
 /// </summary>
 internal sealed class PostgresSource : SqlSource
 {
@@ -14,7 +14,7 @@ internal sealed class PostgresSource : SqlSource
     private readonly PostgresCounters _counters;
     private readonly PostgresStatements _statements;
 
-    /// <param name="cores">Cores of the database's host; null when it is not this one.</param>
+    /// <param name="cores">Number of cores on the database host; null if it is remote.</param>
     public PostgresSource(NpgsqlDataSource data, int? cores, TimeProvider time)
         : base(data)
     {
@@ -24,8 +24,8 @@ internal sealed class PostgresSource : SqlSource
     }
 
     /// <summary>
-    /// The statements executed since <paramref name="start"/>; none without pg_stat_statements. To be called after the
-    /// end.
+    /// The statements executed since <paramref name="start"/>; empty without pg_stat_statements. Call it after sampling
+    /// ends.
     /// </summary>
     public IReadOnlyList<StatementActivity> Statements(DateTimeOffset start) => _statements.Since(start);
 
@@ -33,12 +33,12 @@ internal sealed class PostgresSource : SqlSource
     {
         try
         {
-            // So that looking is not seen; allowed to superusers, and known only where pg_stat_statements is loaded.
+            // Keeps the sampler's queries out of the statistics. Needs a superuser and a loaded pg_stat_statements.
             await connection.RunAsync("set pg_stat_statements.track = none", cancellation);
         }
         catch (PostgresException)
         {
-            // Then it is seen.
+            // The sampler's queries are then tracked like any others.
         }
 
         await _statements.OpenAsync(connection, cancellation);

@@ -5,16 +5,15 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Statistics of the extension pg_stat_statements: statements with their number of calls and times. Its counters start
-/// at their last reset, and another user may reset them, so their growth is recorded each second. Without the extension
-/// everything here is empty.
+/// Calls and execution times from pg_stat_statements. Another user can reset its counters at any time, so their
+/// increase is recorded every second. Empty if the extension is not available.
 /// </summary>
 internal sealed class PostgresStatements(TimeProvider time)
 {
     private const int LongestText = 600;
     private const int MostStatements = 40;
 
-    // Without texts, which the extension would read from a file each time.
+    // Omits the query texts, which the extension would read from a file every time.
     private const string Query = """
         select queryid, sum(calls)::bigint, sum(total_exec_time), sum(rows)::bigint from pg_stat_statements(false)
         where dbid = (select oid from pg_database where datname = current_database()) and queryid is not null
@@ -33,7 +32,7 @@ internal sealed class PostgresStatements(TimeProvider time)
     private DateTimeOffset _lastTime;
     private bool _isFirst = true;
 
-    /// <summary>The extension is installed and may be read.</summary>
+    /// <summary>True if the extension is installed and readable.</summary>
     public bool IsOpen { get; private set; }
 
     public async Task OpenAsync(NpgsqlConnection connection, CancellationToken cancellation)
@@ -45,7 +44,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         }
         catch (PostgresException)
         {
-            // Not loaded, not created in this database, or in a schema that is not searched.
+            // The extension is not loaded, not created in this database, or not in the search path.
             IsOpen = false;
         }
     }
@@ -68,7 +67,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         Add(now, values);
     }
 
-    /// <summary>One look found so many sessions waiting for a lock with this statement.</summary>
+    /// <summary>Records that a sample found this many sessions waiting for a lock in this statement.</summary>
     public void AddLockWaits(long id, long sessions)
     {
         if (!_isFirst)
@@ -107,7 +106,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         Totals commits = default;
         foreach (var (id, totals) in now)
         {
-            // A statement that is new has grown from nothing; one whose counters were reset, too.
+            // A new statement counts from zero, and so does one whose counters were reset.
             var before = _last.GetValueOrDefault(id);
             var grown = totals.Calls >= before.Calls ? totals - before : totals;
             _last[id] = totals;
@@ -143,7 +142,7 @@ internal sealed class PostgresStatements(TimeProvider time)
             return;
         var texts = await connection.ReadAsync(
             Texts,
-            row => (row.GetInt64(0), row.IsDBNull(1) ? "(not to be seen)" : row.GetString(1)),
+            row => (row.GetInt64(0), row.IsDBNull(1) ? "(not available)" : row.GetString(1)),
             cancellation,
             new NpgsqlParameter<long[]> { TypedValue = ids }
         );

@@ -5,10 +5,10 @@ namespace Dcp.Workload.Sampling;
 /// <summary>Readings from Linux's <c>/proc</c>. Paths are below a root, which tests replace.</summary>
 internal sealed class ProcFiles(string root = "/proc")
 {
-    // USER_HZ, which Linux shows to user space whatever its own clock's rate is.
+    // USER_HZ, which is independent of the kernel's internal tick rate.
     public const double TicksPerSecond = 100;
 
-    // Devices that are in memory, or in front of a disk that is counted itself.
+    // Virtual and memory-backed devices, and layers on top of disks that are already counted.
     private static readonly string[] NotDisks = ["loop", "ram", "zram", "dm-", "md", "sr", "fd", "nbd"];
 
     /// <summary>
@@ -19,7 +19,7 @@ internal sealed class ProcFiles(string root = "/proc")
         if (ReadText($"{pid}/stat") is not { } text)
             return null;
 
-        // The second field is the program's name in parentheses, and may hold blanks and parentheses itself.
+        // The second field is the command name in parentheses, which can itself contain spaces and parentheses.
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return fields.Length < 15
             ? null
@@ -27,9 +27,8 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>
-    /// A process's proportional share of memory (PSS) in bytes: its own pages, and its part of each shared one. Null if
-    /// the process has ended or belongs to another user. The kernel visits all its pages for this, which takes half a
-    /// millisecond for a PostgreSQL session.
+    /// A process's proportional set size (PSS) in bytes; null if it has exited or belongs to another user. The kernel
+    /// walks all its pages for this, which takes half a millisecond for a PostgreSQL backend.
     /// </summary>
     public long? ProportionalMemory(int pid)
     {
@@ -39,7 +38,7 @@ internal sealed class ProcFiles(string root = "/proc")
         return line is null ? null : Number(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
     }
 
-    /// <summary>Direct children of a process, whichever of its threads made them.</summary>
+    /// <summary>Direct children of a process, from all of its threads.</summary>
     public IReadOnlyList<int> Children(int pid)
     {
         List<int> children = [];
@@ -56,7 +55,7 @@ internal sealed class ProcFiles(string root = "/proc")
         return children;
     }
 
-    /// <summary>The host's CPU time since it started, busy and in all, in ticks over all cores.</summary>
+    /// <summary>The host's busy and total CPU time since boot, in ticks summed across cores.</summary>
     public (long Busy, long Total)? HostTicks()
     {
         var first = ReadText("stat")?.Split('\n')[0];
@@ -64,13 +63,13 @@ internal sealed class ProcFiles(string root = "/proc")
         if (fields.Length < 9 || fields[0] != "cpu")
             return null;
 
-        // user nice system idle iowait irq softirq steal; guest time is in user's already.
+        // user nice system idle iowait irq softirq steal; guest time is already included in user.
         long[] ticks = [.. fields.Skip(1).Take(8).Select(Number)];
         var idle = ticks[3] + ticks[4];
         return (ticks.Sum() - idle, ticks.Sum());
     }
 
-    /// <summary>Cores of the host, whatever part of them this process may use.</summary>
+    /// <summary>The host's cores, regardless of this process's CPU affinity or quota.</summary>
     public int Cores() =>
         Math.Max(
             1,
@@ -78,8 +77,7 @@ internal sealed class ProcFiles(string root = "/proc")
         );
 
     /// <summary>
-    /// Reads and writes that the host's disks completed; null when there are none to be seen. Partitions are their
-    /// disks'.
+    /// Completed disk reads and writes; null if no disk is visible. Partitions are not counted separately.
     /// </summary>
     public (long Reads, long Writes)? DiskRequests()
     {
@@ -97,9 +95,7 @@ internal sealed class ProcFiles(string root = "/proc")
         return disks.Count == 0 ? null : (disks.Sum(disk => disk.Reads), disks.Sum(disk => disk.Writes));
     }
 
-    /// <summary>
-    /// Time in which at least one thread waited for a core, since the host started, in microseconds; null without PSI.
-    /// </summary>
+    /// <summary>Microseconds since boot in which at least one thread waited for a CPU; null without PSI.</summary>
     public long? CpuPressureMicroseconds()
     {
         var total = ReadText("pressure/cpu")
@@ -110,8 +106,7 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>
-    /// Time that a process' main thread was ready and had no core, in nanoseconds, and the turns that it got; null when
-    /// it is gone.
+    /// The main thread's run queue wait in nanoseconds, and its number of time slices; null if the process has exited.
     /// </summary>
     public (long WaitNanoseconds, long Turns)? RunQueue(int pid)
     {
@@ -129,7 +124,7 @@ internal sealed class ProcFiles(string root = "/proc")
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The process may end at any moment, also after a check that it exists.
+            // The process can exit at any time, even right after an existence check.
             return [];
         }
     }

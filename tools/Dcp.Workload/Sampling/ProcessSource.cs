@@ -1,14 +1,12 @@
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// CPU and memory of a process and its direct children (a PostgreSQL server is a postmaster with one child a session),
-/// all from <c>/proc</c>.
+/// CPU and memory of a process and its direct children, such as a postmaster and its backends, from <c>/proc</c>.
 /// </summary>
 /// <remarks>
-/// Memory is the sum of proportional set sizes, which counts what processes share once. (Resident less shared memory is
-/// cheaper, but three times too large for hundreds of sessions: pages not written since the fork count in each.) As it
-/// costs half a millisecond a process, only some processes are read each second, in turn, and the others' last figures
-/// stand.
+/// Memory is the sum of proportional set sizes, which counts shared pages once. Resident minus shared memory is cheaper
+/// to read, but three times too large with hundreds of sessions, because copy-on-write pages count in each. Reading PSS
+/// takes half a millisecond per process, so the processes are read in rotation and keep their last value in between.
 /// </remarks>
 internal sealed class ProcessSource : ISampleSource
 {
@@ -24,7 +22,7 @@ internal sealed class ProcessSource : ISampleSource
     private readonly Dictionary<int, long> _memory = [];
     private readonly Queue<int> _turn = new();
 
-    /// <param name="memoryKey">Null where memory is of no interest.</param>
+    /// <param name="memoryKey">Null to skip memory.</param>
     public ProcessSource(int pid, string cpuKey, string? memoryKey, TimeProvider time)
         : this(new ProcFiles(), pid, cpuKey, memoryKey, time) { }
 
@@ -49,9 +47,8 @@ internal sealed class ProcessSource : ISampleSource
         // A child's time moves to the parent's reaped children when it ends, so the sum only grows.
         var ticks = root.Own + root.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Own ?? 0);
 
-        // On a host without a free core, reading hundreds of processes takes seconds. The values then belong to the
-        // middle of that time, not to its end: otherwise a quick reading after a slow one would show more CPU use than
-        // all cores have.
+        // On a saturated host, reading hundreds of processes takes seconds, so the values are timestamped at the
+        // midpoint. Otherwise a fast reading after a slow one could show more CPU than the host has.
         var middle = began + ((_time.GetTimestamp() - began) / 2);
         if (_cpu.Update(ticks, middle) is { } rate)
             values[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);

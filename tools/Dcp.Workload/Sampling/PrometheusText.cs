@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Metrics in Prometheus' text format, as in CockroachDB's <c>_status/vars</c>. Values of one name are summed over
-/// their labels (nodes, stores, tenants); buckets of histograms are kept by their bound. A cluster can be configured to
-/// also list some of them by application and database, in addition to their sum: these are ignored.
+/// Parses the Prometheus text format, as in CockroachDB's <c>_status/vars</c>. Each metric is summed across its labels
+/// (nodes, stores, tenants), and histogram buckets are kept by bound. Series labeled by application or database are
+/// ignored, because the cluster also reports their sum.
 /// </summary>
 internal sealed class PrometheusText
 {
@@ -19,7 +19,7 @@ internal sealed class PrometheusText
     /// <summary>Counters and gauges by name.</summary>
     public IReadOnlyDictionary<string, double> Values => _values;
 
-    /// <summary>Cumulated counts by upper bound; keyed by the name with its <c>_bucket</c>.</summary>
+    /// <summary>Cumulative counts by upper bound, keyed by the metric name including <c>_bucket</c>.</summary>
     public IReadOnlyDictionary<string, SortedDictionary<double, double>> Buckets => _buckets;
 
     /// <summary>The build's tag (<c>v25.2.1</c>), a label of <c>build_timestamp</c>; null when there is none.</summary>

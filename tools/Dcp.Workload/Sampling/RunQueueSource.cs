@@ -41,8 +41,8 @@ internal sealed class RunQueueSource : ISampleSource
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <remarks>
-    /// The waiting of a process between its last reading and its end is lost, so the result is slightly too low with
-    /// many short sessions.
+    /// The wait between a process's last reading and its exit is lost, so the result is slightly too low with many
+    /// short sessions.
     /// </remarks>
     private static void Add(
         Dictionary<int, (long Wait, long Turns)> now,
@@ -55,7 +55,7 @@ internal sealed class RunQueueSource : ISampleSource
         long turns = 0;
         foreach (var (pid, (wait, count)) in now)
         {
-            // A process that is new waited all its time since the last look.
+            // All of a new process's wait time falls after the previous reading.
             (long wait, long turns) then = before.GetValueOrDefault(pid);
             if (wait < then.wait)
                 continue;
@@ -63,7 +63,7 @@ internal sealed class RunQueueSource : ISampleSource
             turns += count - then.turns;
         }
 
-        // So many nanoseconds of waiting in each nanosecond: the mean number of processes that wait.
+        // Wait time divided by elapsed time is the mean number of waiting processes.
         values[MetricTable.RunQueue] = nanoseconds / time.TotalNanoseconds;
         values.SetKnown(MetricTable.SchedulingMean, turns > 0 ? nanoseconds / turns / 1e6 : null);
     }

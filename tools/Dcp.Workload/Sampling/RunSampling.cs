@@ -6,8 +6,8 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Looks into everything that a run touches, once a second, from before its start to after its end: the database, the
-/// pooler, the clients, the host. What of it can be seen depends on where they run; what cannot be seen is left out.
+/// Samples the database, the pooler, the clients and the host once a second during a run. Metrics that are not
+/// available, such as those of remote processes, are omitted.
 /// </summary>
 internal sealed class RunSampling : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class RunSampling : IAsyncDisposable
         _sampler = Sampler.Start(sources, time);
     }
 
-    /// <exception cref="WorkloadInputException">A URI is not one.</exception>
+    /// <exception cref="WorkloadInputException">A URI is invalid.</exception>
     /// <exception cref="WorkloadFailedException">The database cannot be reached.</exception>
     public static async Task<RunSampling> StartAsync(
         SamplingOptions options,
@@ -130,7 +130,7 @@ internal sealed class RunSampling : IAsyncDisposable
         return new NpgsqlSlimDataSourceBuilder(login.ConnectionString).EnableTransportSecurity().EnableArrays().Build();
     }
 
-    /// <summary>Reads the server's version, and its settings that influence the figures.</summary>
+    /// <summary>Reads the server's version and the settings that affect the results.</summary>
     private static async Task<(ServerIdentity Server, string Settings)> AskAsync(
         PostgresUri uri,
         CancellationToken cancellation
@@ -153,7 +153,7 @@ internal sealed class RunSampling : IAsyncDisposable
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
             throw new WorkloadFailedException(
-                $"cannot look into {uri.WithoutPassword}: {DatabaseError.From(e).Message}",
+                $"cannot sample {uri.WithoutPassword}: {DatabaseError.From(e).Message}",
                 e
             );
         }

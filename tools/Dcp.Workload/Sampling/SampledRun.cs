@@ -8,9 +8,8 @@ namespace Dcp.Workload.Sampling;
 internal static class SampledRun
 {
     /// <summary>As <see cref="WorkloadRunner.RunAsync"/>, with samples and statements added to its result.</summary>
-    /// <param name="databaseUri">Login for the sampler, to the database itself even if the run goes through a pooler;
-    /// null for no sampling.</param>
-    /// <exception cref="WorkloadInputException">The options are wrong.</exception>
+    /// <param name="databaseUri">The sampler's URI, which must bypass the pooler; null to disable sampling.</param>
+    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
     /// <exception cref="WorkloadFailedException">The database cannot be reached.</exception>
     public static async Task<RunResult> RunAsync(
         RunOptions options,

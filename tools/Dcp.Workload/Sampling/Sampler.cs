@@ -4,9 +4,9 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Reads its sources once a second from <see cref="Start"/> to <see cref="StopAsync"/>, each on its own, so that a
-/// database under load, which answers late, delays nothing but itself. A source that fails leaves a gap in its own
-/// metrics and is asked again the next second; one that is slow makes its samples rarer, never more frequent.
+/// Polls its sources once a second from <see cref="Start"/> to <see cref="StopAsync"/>. Each source is polled
+/// independently, so a slow database does not delay the others. A source that fails leaves a gap and is retried a
+/// second later. A slow source yields fewer samples and does not catch up.
 /// </summary>
 internal sealed class Sampler : IAsyncDisposable
 {
@@ -50,13 +50,11 @@ internal sealed class Sampler : IAsyncDisposable
         );
     }
 
-    /// <summary>
-    /// The samples before <paramref name="start"/>, with their times in seconds relative to it: negative.
-    /// </summary>
+    /// <summary>The samples before <paramref name="start"/>, with negative times in seconds relative to it.</summary>
     public IReadOnlyList<MetricSample> Before(DateTimeOffset start) =>
         Merge([.. _readings.Where(reading => reading.Time < start).OrderBy(reading => reading.Time)], start);
 
-    /// <summary>Puts the sources' readings of the same second together.</summary>
+    /// <summary>Merges readings from the same second into one sample.</summary>
     internal static IReadOnlyList<MetricSample> Merge(IReadOnlyList<Reading> readings, DateTimeOffset start)
     {
         List<MetricSample> samples = [];
@@ -100,7 +98,7 @@ internal sealed class Sampler : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The end.
+            // Sampling was stopped.
         }
     }
 
@@ -125,7 +123,7 @@ internal sealed class Sampler : IAsyncDisposable
         }
         catch (Exception e) when (e is not OperationCanceledException || !_stop.IsCancellationRequested)
         {
-            // A gap: whatever is wrong with the source is not the run's business.
+            // A failing source leaves a gap but must not fail the run.
         }
     }
 

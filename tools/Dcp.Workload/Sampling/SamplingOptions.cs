@@ -4,24 +4,21 @@ namespace Dcp.Workload.Sampling;
 internal sealed record SamplingOptions
 {
     /// <summary>
-    /// Login to the database itself, not through a pooler, of a user who may see others' sessions (<c>pg_monitor</c>,
-    /// admin).
+    /// A direct connection to the database, as a user who can see other sessions (<c>pg_monitor</c> or admin).
     /// </summary>
     public required string DatabaseUri { get; init; }
 
-    /// <summary>Login to the pooler's console; null without one.</summary>
+    /// <summary>The pooler's admin console; null if there is none.</summary>
     public string? ConsoleUri { get; init; }
 
     /// <summary>
-    /// PostgreSQL's main process, where it is known; otherwise the process of this host that listens on its port.
+    /// The postmaster's process ID; null to find the local process that listens on the database's port.
     /// </summary>
     public int? DatabasePid { get; init; }
 
-    /// <summary>
-    /// The pooler's process, where it is known; otherwise the process of this host that listens on the console's port.
-    /// </summary>
+    /// <summary>The pooler's process ID; null to find the local process that listens on the console's port.</summary>
     public int? PoolerPid { get; init; }
 
-    /// <summary>HTTP addresses of CockroachDB's nodes; null for port 8080 of each host of the database.</summary>
+    /// <summary>HTTP addresses of the CockroachDB nodes; null for port 8080 on each database host.</summary>
     public IReadOnlyList<Uri>? CockroachNodes { get; init; }
 }

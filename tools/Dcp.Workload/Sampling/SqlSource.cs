@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Sampling;
 
-/// <summary>A source with one connection of its own, which it opens again when it was lost.</summary>
+/// <summary>A source with a dedicated connection, which it reopens after a failure.</summary>
 internal abstract class SqlSource(NpgsqlDataSource data) : ISampleSource
 {
     private NpgsqlConnection? _connection;
@@ -49,7 +49,7 @@ internal abstract class SqlSource(NpgsqlDataSource data) : ISampleSource
         CancellationToken cancellation
     );
 
-    /// <summary>The last reading, once, if there still is a connection.</summary>
+    /// <summary>Takes the final reading. Called once, and only if the connection is still open.</summary>
     protected virtual Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         Task.CompletedTask;
 

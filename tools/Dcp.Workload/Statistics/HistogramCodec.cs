@@ -6,10 +6,9 @@ using HdrHistogram;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>
-/// HdrHistogram's compressed V2 form, for three significant digits and a lowest value of 1: as every other
-/// implementation writes it (org.HdrHistogram.Histogram, encodeIntoCompressedByteBuffer). The package's own reader
-/// finds constructors by reflection, which a native binary lacks, and its writer leaves out zlib's checksum, which
-/// other readers miss.
+/// HdrHistogram's compressed V2 format, with three significant digits and a lowest value of 1 (see
+/// encodeIntoCompressedByteBuffer in org.HdrHistogram.Histogram). The package's own reader needs reflection, which a
+/// native binary lacks, and its writer omits the zlib checksum that other readers require.
 /// </summary>
 internal static class HistogramCodec
 {
@@ -21,7 +20,7 @@ internal static class HistogramCodec
     private const int HeaderLength = 40;
     private const int LargestPayload = 1 << 20;
 
-    // With three digits a bucket has 2048 parts, of which all buckets but the first use the upper half.
+    // With three digits, a bucket has 2048 sub-buckets. All buckets except the first use only the upper half.
     private const int HalfMagnitude = 10;
     private const int HalfCount = 1 << HalfMagnitude;
     private const long PartMask = (2 * HalfCount) - 1;
@@ -62,8 +61,8 @@ internal static class HistogramCodec
         return bytes;
     }
 
-    /// <summary>Adds an encoded histogram to one of three significant digits.</summary>
-    /// <exception cref="InvalidDataException">Not a histogram, or one of another precision or range.</exception>
+    /// <summary>Adds an encoded histogram to a histogram with three significant digits.</summary>
+    /// <exception cref="InvalidDataException">The data is invalid or has a different precision or range.</exception>
     public static void DecodeInto(HistogramBase histogram, byte[] bytes)
     {
         if (
@@ -72,7 +71,7 @@ internal static class HistogramCodec
             || BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4)) != bytes.Length - CompressedHeaderLength
         )
         {
-            throw new InvalidDataException("not a histogram in HdrHistogram's compressed V2 form");
+            throw new InvalidDataException("not a histogram in HdrHistogram's compressed V2 format");
         }
 
         using ZLibStream zlib = new(
@@ -89,7 +88,7 @@ internal static class HistogramCodec
         }
         catch (EndOfStreamException e)
         {
-            throw new InvalidDataException("a histogram that ends early", e);
+            throw new InvalidDataException("truncated histogram", e);
         }
     }
 
@@ -102,7 +101,7 @@ internal static class HistogramCodec
             && BinaryPrimitives.ReadInt32BigEndian(header[12..]) == SignificantDigits
             && BinaryPrimitives.ReadInt64BigEndian(header[16..]) == 1
             && length is >= 0 and <= LargestPayload;
-        return isKnown ? length : throw new InvalidDataException("a histogram of another form, precision or unit");
+        return isKnown ? length : throw new InvalidDataException("unsupported histogram format, precision or unit");
     }
 
     private static void AddCounts(HistogramBase histogram, ReadOnlySpan<byte> payload)
@@ -119,7 +118,7 @@ internal static class HistogramCodec
 
             var value = index <= int.MaxValue ? ValueAt((int)index) : long.MaxValue;
             if (value > histogram.HighestTrackableValue)
-                throw new InvalidDataException("a histogram with values beyond the range");
+                throw new InvalidDataException("histogram value out of range");
             if (number > 0)
                 histogram.RecordValueWithCount(value, number);
             index++;
@@ -141,7 +140,7 @@ internal static class HistogramCodec
             : long.MaxValue;
     }
 
-    /// <summary>ZigZag, then seven bits a byte, low ones first; the ninth byte, if there is one, has eight.</summary>
+    /// <summary>ZigZag encoding, then seven bits per byte, low bits first. A ninth byte holds eight bits.</summary>
     private static void WriteNumber(MemoryStream stream, long number)
     {
         var rest = (ulong)((number << 1) ^ (number >> 63));
@@ -167,6 +166,6 @@ internal static class HistogramCodec
             return (long)(value >> 1) ^ -(long)(value & 1);
         }
 
-        throw new InvalidDataException("a histogram that ends within a number");
+        throw new InvalidDataException("histogram truncated inside a number");
     }
 }

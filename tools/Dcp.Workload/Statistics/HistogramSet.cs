@@ -22,7 +22,6 @@ internal sealed class HistogramSet
             histogram.Reset();
     }
 
-    /// <summary>The histogram of an operation, if it has one.</summary>
     public LatencyHistogram? Find(string operation) => _histograms.GetValueOrDefault(operation);
 
     /// <summary>A copy of an operation's histogram, empty when it has none.</summary>

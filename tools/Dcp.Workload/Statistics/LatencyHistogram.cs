@@ -3,8 +3,8 @@ using HdrHistogram;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>
-/// Latencies in microseconds, three significant digits, up to an hour; whatever takes longer counts as an hour.
-/// Histograms of several workers are added, and percentiles taken from the sum. Not thread-safe. About 180 kB each.
+/// Latencies in microseconds, with three significant digits, capped at one hour. Percentiles are computed after the
+/// workers' histograms are merged. Not thread-safe. Uses about 180 kB.
 /// </summary>
 internal sealed class LatencyHistogram
 {
@@ -18,7 +18,7 @@ internal sealed class LatencyHistogram
 
     public double MaxMs => PercentileMs(100);
 
-    /// <summary>Reads what <see cref="ToBase64"/> wrote.</summary>
+    /// <summary>Decodes the output of <see cref="ToBase64"/>.</summary>
     /// <exception cref="InvalidDataException">Not an encoded histogram.</exception>
     public static LatencyHistogram FromBase64(string text)
     {
@@ -37,7 +37,7 @@ internal sealed class LatencyHistogram
     public void Record(TimeSpan latency) =>
         _counts.RecordValue(Math.Clamp(latency.Ticks / TimeSpan.TicksPerMicrosecond, 0, MaximumMicroseconds));
 
-    /// <summary>Records so many latencies of 0.</summary>
+    /// <summary>Records the given number of zero latencies.</summary>
     public void RecordNothing(long count) => _counts.RecordValueWithCount(0, count);
 
     public void Add(LatencyHistogram other) => _counts.Add(other._counts);
@@ -46,7 +46,7 @@ internal sealed class LatencyHistogram
 
     public double PercentileMs(double percentile) => Count == 0 ? 0 : _counts.GetValueAtPercentile(percentile) / 1000.0;
 
-    /// <summary>For each bound, in microseconds and ascending, how many latencies were not longer.</summary>
+    /// <summary>Counts the latencies at or below each bound. Bounds are in microseconds, in ascending order.</summary>
     public long[] CountsUpTo(IReadOnlyList<long> bounds)
     {
         var counts = new long[bounds.Count];
@@ -59,6 +59,6 @@ internal sealed class LatencyHistogram
         return counts;
     }
 
-    /// <summary>HdrHistogram's compressed V2 form, base64.</summary>
+    /// <summary>Encodes the histogram in HdrHistogram's compressed V2 format, as base64.</summary>
     public string ToBase64() => Convert.ToBase64String(HistogramCodec.Encode(_counts));
 }

@@ -3,18 +3,18 @@ namespace Dcp.Workload.Statistics;
 /// <summary>Operations that every workload has.</summary>
 internal static class OperationNames
 {
-    /// <summary>A whole cycle, its pause included.</summary>
+    /// <summary>A whole cycle, including think time.</summary>
     public const string Cycle = "__cycle__";
 
-    /// <summary>The opening of a connection, login included, time in the queue of this side not.</summary>
+    /// <summary>Connect time, including login but not queueing in the load generator.</summary>
     public const string Connect = "__connect__";
 
-    /// <summary>Delay of a cycle's start, under a target rate.</summary>
+    /// <summary>Schedule lag: the delay of a cycle's start at a fixed rate.</summary>
     public const string Lag = "__lag__";
 
-    /// <summary>The first cycle of each client: all at once, on sessions that have done nothing yet.</summary>
+    /// <summary>The cold start: each client's first cycle, run at the same time on new sessions.</summary>
     public const string First = "__first__";
 
-    /// <summary>Delay of a worker's timer: time that the clients themselves waited for a core.</summary>
+    /// <summary>Timer delay in a worker: time that the load generator itself waited for a CPU.</summary>
     public const string Late = "__late__";
 }

@@ -1,8 +1,7 @@
 namespace Dcp.Workload.Statistics;
 
 /// <summary>
-/// Gathers an operation's latencies from all clients of a process, and hands them out interval by interval.
-/// Thread-safe.
+/// Collects an operation's latencies from all clients of a process, one interval at a time. Thread-safe.
 /// </summary>
 internal sealed class OperationRecorder(string name)
 {
@@ -18,7 +17,7 @@ internal sealed class OperationRecorder(string name)
             _interval.Record(latency);
     }
 
-    /// <summary>A cycle left the operation out.</summary>
+    /// <summary>Records that a cycle skipped the operation.</summary>
     public void Skip() => Interlocked.Increment(ref _skipped);
 
     /// <summary>Returns the number of cycles without this operation since the last call, and resets it.</summary>

@@ -3,12 +3,12 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>
-/// An operation's figures as dbworkload computes them: a cycle without the operation counts as one that took no time.
-/// Published results have this form; it does not show the duration of a transaction.
+/// An operation's statistics as dbworkload computes them, where a skipped operation counts as taking no time. Published
+/// results use this method, which understates transaction latency.
 /// </summary>
 internal static class ReferenceForm
 {
-    /// <summary>The figures of this form differ from the measured ones.</summary>
+    /// <summary>True if this method gives different results for the run.</summary>
     public static bool Differs(RunResult run) => run.Operations.Any(operation => operation.Skipped > 0);
 
     public static OperationResult Of(OperationResult operation)

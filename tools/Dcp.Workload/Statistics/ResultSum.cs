@@ -2,8 +2,8 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Statistics;
 
-/// <summary>Adds up results of the same work, of several machines or one after the other.</summary>
-/// <param name="threads">Makes their number of clients from that of each.</param>
+/// <summary>Merges results of the same work, from several load generators or from consecutive runs.</summary>
+/// <param name="threads">Combines the parts' client counts.</param>
 internal sealed class ResultSum(Func<IEnumerable<int>, int> threads)
 {
     /// <summary>Null if there are none.</summary>

@@ -3,7 +3,7 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>
-/// Puts the workers' seconds side by side: a second becomes a point once every worker has reported it or a later one.
+/// Merges the workers' per-second histograms. A second is complete once every worker has reported it or a later one.
 /// Not thread-safe.
 /// </summary>
 internal sealed class TimelineBuilder
@@ -22,7 +22,7 @@ internal sealed class TimelineBuilder
     }
 
     /// <summary>
-    /// All complete seconds, in order, one point per operation; an operation that did not occur has one of count 0.
+    /// One point per operation and complete second, in order. An operation that did not run has count 0.
     /// </summary>
     public IReadOnlyList<TimelinePoint> Points => [.. _points];
 
@@ -34,8 +34,8 @@ internal sealed class TimelineBuilder
     }
 
     /// <summary>
-    /// A worker has reported everything up to <paramref name="second"/>; <see cref="int.MaxValue"/> for all that it
-    /// ever will.
+    /// Records that a worker has reported everything up to <paramref name="second"/>. Pass <see cref="int.MaxValue"/>
+    /// when it has finished.
     /// </summary>
     public void Complete(int worker, int second)
     {

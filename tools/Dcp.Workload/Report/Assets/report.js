@@ -7,7 +7,7 @@
 
   const colour = name => getComputedStyle(document.documentElement).getPropertyValue("--" + name).trim();
 
-  // The end of an axis, a round number at or above the highest value, and the distance of its ticks.
+  // Pairs of axis maximum and tick interval. An axis ends at a round number at or above the highest value.
   const scales = [[1, 0.25], [1.2, 0.4], [1.5, 0.5], [2, 0.5], [2.5, 0.5], [3, 1], [4, 1], [5, 1], [6, 2], [8, 2], [10, 2]];
   const scaleFor = value => {
     if (!(value > 0)) return { max: 1, interval: 0.5 };
@@ -18,7 +18,7 @@
 
   const valuesOf = chart => chart.panels.flatMap(panel => panel.series).flatMap(series => series.points).map(point => point.at(-1) ?? 0);
 
-  // The value of a series between two of its points; none before its first, after its last, and in a gap.
+  // Interpolates a series linearly. Returns null before its first point, after its last, and in a gap.
   const valueAt = (points, x) => {
     const next = points.findIndex(point => point[0] >= x);
     if (next < 0) return null;
@@ -29,8 +29,8 @@
     return low == null || high == null ? null : low + (high - low) * (x - left) / (right - left);
   };
 
-  // Pairs become [seconds, where the line is drawn, the value itself]. In a stack the height is the sum of all series so far, at the
-  // moments of all of them: sources are read at moments of their own.
+  // Turns each point into [seconds, plotted height, value]. Sources are sampled at different times, so stacked series
+  // are interpolated at every sample time before they are summed.
   const withHeights = chart => {
     if (chart.kind !== "time") return chart;
     for (const panel of chart.panels) {
@@ -51,7 +51,7 @@
     return chart;
   };
 
-  // Before 0 s, when the run begins, connections are opened.
+  // The axis can start below zero, because connections are opened before the run starts.
   const startOf = chart =>
     chart.panels.flatMap(panel => panel.series).flatMap(series => series.points).reduce((first, [x]) => Math.min(first, Math.floor(x)), 0);
 
@@ -59,7 +59,7 @@
     if (chart.unit === "%") return { max: 100, interval: 25 };
     const heights = chart.panels.flatMap(panel => panel.series).flatMap(series => series.points).map(point => point[1] ?? 0);
     const scale = scaleFor(heights.reduce((highest, height) => Math.max(highest, height), 0));
-    // Counts, such as sessions, are integers: no ticks between them.
+    // Counts, such as sessions, are integers and get no fractional ticks.
     return chart.unit === "" && scale.max < 4 && scale.max >= 1 ? { max: Math.ceil(scale.max), interval: 1 } : scale;
   };
 
@@ -75,7 +75,7 @@
     return colour(own ?? series.tone);
   };
 
-  // Labels of an axis up to max, all in the same format: 5k and 10k.
+  // Formats all labels of an axis the same way, such as 5k and 10k.
   const short = max => value => {
     if (value >= 1e6) return value / 1e6 + "M";
     if (value >= 1e3 && max >= 1e4) return value / 1e3 + "k";
@@ -108,7 +108,7 @@
 
   const timeOption = ({ chart, panel, seconds, scale }) => {
     const { quiet, rule, option } = common(chart);
-    // The first is drawn last: above the faint lines, and in front of the higher areas of a stack.
+    // The first series is drawn last, so that it covers the faint lines and the taller areas of a stack.
     const order = [...panel.series].reverse();
     const named = chart.panels.some(other => other.series.length > 1);
     const points = Math.max(...panel.series.map(series => series.points.length));
@@ -157,7 +157,7 @@
     };
   };
 
-  // Lines over named points; each panel has its own axis. The marked point is a ring.
+  // A line chart by category, with a separate axis for each panel. The highlighted point is drawn as a ring.
   const clientsOption = ({ chart, panel }) => {
     const { quiet, rule, option } = common(chart);
     const values = valuesOf({ panels: [panel] });
@@ -224,7 +224,7 @@
   };
   const draw = () => drawn.forEach(paint);
 
-  // A chart in a closed section has no size: it is drawn when its section opens.
+  // A chart in a closed section has no size, so it is drawn when the section opens.
   const rows = [];
   const show = () => {
     for (const row of rows.filter(row => !row.isDrawn && row.items.some(item => item.element.clientWidth > 0))) {

@@ -3,12 +3,12 @@ using System.Text.Json.Serialization;
 namespace Dcp.Workload.Report.Charts;
 
 /// <summary>
-/// One quantity, a panel for each target (or operation), all panels on the same axes. The page's script draws it.
+/// A chart of one quantity, with a panel for each target or operation on shared axes. The page's script draws it.
 /// </summary>
-/// <param name="Kind">Form of the chart; see <see cref="ChartKind"/>.</param>
-/// <param name="Note">Source of the figures, in a few words.</param>
-/// <param name="Categories">Names along the axis of a chart that has no time.</param>
-/// <param name="Missing">The reason why the chart has no data; null if it has.</param>
+/// <param name="Kind">One of the values of <see cref="ChartKind"/>.</param>
+/// <param name="Note">The source of the data, in a few words.</param>
+/// <param name="Categories">Axis labels of a chart that is not a time series.</param>
+/// <param name="Missing">Why the chart has no data; null if it has data.</param>
 internal sealed record Chart(
     string Id,
     string Title,
@@ -21,29 +21,31 @@ internal sealed record Chart(
     string? Missing = null
 );
 
-/// <summary>Forms in which the page's script draws a chart.</summary>
+/// <summary>The chart types that the page's script can draw.</summary>
 internal static class ChartKind
 {
-    /// <summary>Lines over the seconds of a run.</summary>
+    /// <summary>A time series.</summary>
     public const string Time = "time";
 
-    /// <summary>Lines over percentiles, on a logarithmic axis.</summary>
+    /// <summary>Latency by percentile, on a logarithmic axis.</summary>
     public const string Percentiles = "percentiles";
 
-    /// <summary>Lines over named points, each panel on an axis of its own.</summary>
+    /// <summary>A line chart by category, with a separate axis for each panel.</summary>
     public const string Clients = "clients";
 
-    /// <summary>A bar for each category, of stacked parts.</summary>
+    /// <summary>A stacked bar for each category.</summary>
     public const string Parts = "parts";
 }
 
 /// <summary>One of a chart's panels.</summary>
 /// <param name="Title">The target's or operation's name.</param>
-/// <param name="Role">Colour of the target: <c>t0</c>, <c>t1</c> ...; empty for a panel of several.</param>
-/// <param name="Summary">The panel in words, for those who do not see it.</param>
+/// <param name="Role">
+/// The target's color class (<c>t0</c>, <c>t1</c> ...); empty if the panel has several targets.
+/// </param>
+/// <param name="Summary">A text alternative for screen readers.</param>
 internal sealed record Panel(string Title, string Role, string Summary, IReadOnlyList<Series> Series)
 {
-    /// <summary>The axis is logarithmic. Used if each panel has its own axis.</summary>
+    /// <summary>Applies only to charts in which each panel has its own axis.</summary>
     public bool IsLogarithmic { get; init; }
 }
 
@@ -51,10 +53,10 @@ internal sealed record Panel(string Title, string Role, string Summary, IReadOnl
 /// <param name="Tone">Color: <c>strong</c>, <c>middle</c>, <c>faint</c> of the panel's target, <c>pooler</c>,
 /// <c>rest</c>, or the name of one of the page's colors.</param>
 /// <param name="Points">Pairs of seconds (or index of a category) and value; a missing value is a gap.</param>
-/// <param name="Mark">Index of a point to be seen; null for none.</param>
+/// <param name="Mark">Index of the highlighted point; null for none.</param>
 internal sealed record Series(string Name, string Tone, IReadOnlyList<double?[]> Points, int? Mark = null);
 
-/// <summary>All of a group's charts and the axis they share.</summary>
+/// <summary>A group's charts and the length of their shared time axis.</summary>
 internal sealed record ChartSet(double Seconds, IReadOnlyList<Chart> Charts);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

@@ -3,11 +3,11 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Charts;
 
-/// <summary>Chooses and fills a group's charts.</summary>
+/// <summary>Selects a group's charts and fills them with data.</summary>
 internal static class ChartBuilder
 {
-    // Results of an earlier version count transactions that their frequency left out as ones of some microseconds. No
-    // answer of a database comes that soon, and it would take decades of the axis.
+    // Older result files record a skipped transaction as taking a few microseconds. No database responds that fast, and
+    // such values would stretch the axis by orders of magnitude.
     private const double LeftOutMs = 0.01;
 
     private static readonly (string Name, Func<OperationResult, double> Value)[] Percentiles =
@@ -22,45 +22,45 @@ internal static class ChartBuilder
     /// <summary>Charts of the clients' throughput and latencies in each second.</summary>
     public static IReadOnlyList<Chart> OfClients(RunGroup group)
     {
-        List<Chart> charts = [Counts(group), Latencies(group, RunGroup.CycleId, "Latency of a cycle")];
+        List<Chart> charts = [Counts(group), Latencies(group, RunGroup.CycleId, "Cycle latency")];
         if (BusiestOperation(group) is { } operation)
             charts.Add(Latencies(group, operation, $"Latency of {operation}"));
         ChartForm pool = new(
-            "SHOW POOLS of the pooler's console",
+            "from SHOW POOLS on the pooler's admin console",
             "",
-            new ChartLine(MetricTable.PoolerClientsActive, "active: with a server, or idle", "strong"),
-            new ChartLine(MetricTable.PoolerClientsWaiting, "waiting for a server", "middle")
+            new ChartLine(MetricTable.PoolerClientsActive, "active or idle", "strong"),
+            new ChartLine(MetricTable.PoolerClientsWaiting, "waiting for a connection", "middle")
         );
-        charts.Add(Sampled(group, "pool", "Clients of the pool", pool));
+        charts.Add(Sampled(group, "pool", "Pooler clients", pool));
         return [.. charts.Where(HasFigures)];
     }
 
     /// <summary>
-    /// The eighteen of the database, each drawn or with a reason why not; and what PostgreSQL's active sessions wait
-    /// for.
+    /// The eighteen database charts, each with data or with the reason why it has none, and a chart of PostgreSQL's
+    /// wait events.
     /// </summary>
     public static IReadOnlyList<Chart> OfDatabase(RunGroup group)
     {
         List<Chart> charts = [.. DatabaseCharts.All.Select(chart => OfDatabase(group, chart))];
         ChartForm waits = new(
-            "active sessions of pg_stat_activity by wait_event_type (none: at work or without a core, IO, LWLock, Lock, all others)",
+            "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
             "",
-            new ChartLine(MetricTable.WaitsNone, "nothing: at work", "strong"),
-            new ChartLine(MetricTable.WaitsIo, "disk", "w1"),
-            new ChartLine(MetricTable.WaitsLwLock, "server-internal", "w2"),
+            new ChartLine(MetricTable.WaitsNone, "no wait event", "strong"),
+            new ChartLine(MetricTable.WaitsIo, "I/O", "w1"),
+            new ChartLine(MetricTable.WaitsLwLock, "LWLock", "w2"),
             new ChartLine(MetricTable.WaitsLock, "lock", "w3"),
             new ChartLine(MetricTable.WaitsOther, "other", "rest")
         )
         {
             Stacked = true,
         };
-        var chart = Sampled(group, "waits", "What active sessions wait for", waits);
+        var chart = Sampled(group, "waits", "Wait events of active sessions", waits);
         if (HasFigures(chart))
             charts.Add(chart);
         return charts;
     }
 
-    /// <summary>The latencies of each operation, all targets together.</summary>
+    /// <summary>A panel for each operation, with a line for each target.</summary>
     public static Chart OfPercentiles(RunGroup group)
     {
         Panel[] panels =
@@ -75,7 +75,7 @@ internal static class ChartBuilder
             "percentiles",
             "Latency by percentile",
             ChartKind.Percentiles,
-            group.HasRounds ? "logarithmic axis; medians of the rounds" : "logarithmic axis",
+            group.HasRounds ? "logarithmic axis; median across rounds" : "logarithmic axis",
             "ms",
             false,
             panels,
@@ -101,7 +101,7 @@ internal static class ChartBuilder
                 );
     }
 
-    /// <summary>Chart of the parts of a cycle's time.</summary>
+    /// <summary>The breakdown of the mean cycle time; null if no run has cycles.</summary>
     public static Chart? OfTime(RunGroup group)
     {
         (TargetRuns Target, TimeParts Parts)[] all =
@@ -115,12 +115,12 @@ internal static class ChartBuilder
             return null;
         (string Name, string Tone, Func<TimeParts, double?> Value)[] parts =
         [
-            ("pauses of the workload", "rest", one => one.Pause),
-            ("waiting in the pool", "w3", one => one.PoolWait),
-            ("execution in the database", "w1", one => one.Execution),
+            ("think time", "rest", one => one.Pause),
+            ("pool wait", "w3", one => one.PoolWait),
+            ("execution", "w1", one => one.Execution),
             ("commit", "w2", one => one.Commit),
             ("network, scheduling, client", "w4", one => one.Rest),
-            ("opening the connection", "pooler", one => one.Connect),
+            ("connecting", "pooler", one => one.Connect),
         ];
         Series[] series =
         [
@@ -135,12 +135,12 @@ internal static class ChartBuilder
         ];
         return new Chart(
             "time",
-            "A mean cycle",
+            "Mean cycle time",
             ChartKind.Parts,
             "",
             "ms",
             true,
-            [new Panel("", "", "mean time of a cycle by parts; the table has the figures", series)],
+            [new Panel("", "", "breakdown of the mean cycle time; the values are in the table", series)],
             [.. all.Select(one => one.Target.Label)]
         );
     }
@@ -158,13 +158,12 @@ internal static class ChartBuilder
         var reason =
             forms.Length == 0 ? $"not available on PostgreSQL: {chart.Needs}"
             : group.IsCockroach ? $"not in the node's metrics: {chart.Cockroach.Note}"
-            : $"no figures: {chart.Needs}";
+            : $"no data: {chart.Needs}";
         return new Chart(chart.Id, chart.Title, ChartKind.Time, "", "", false, [], Missing: reason);
     }
 
     /// <summary>
-    /// Everything that the measurement needs was available, so a missing figure means that there was nothing to
-    /// measure.
+    /// True if the required setting was enabled, so that missing data means that there was no activity.
     /// </summary>
     private static bool IsIdle(RunGroup group, DatabaseChart chart) =>
         !group.IsCockroach
@@ -174,8 +173,7 @@ internal static class ChartBuilder
         );
 
     /// <summary>
-    /// If one run has no figure but another run of the comparison has, then nothing measurable happened in it: the
-    /// figure is zero.
+    /// If a metric is missing from one run but present in another, the first had no activity and is shown as zero.
     /// </summary>
     private static Chart Sampled(RunGroup group, string id, string title, ChartForm form, bool isIdle = false)
     {
@@ -200,7 +198,7 @@ internal static class ChartBuilder
             "cycles",
             "Cycles per second",
             ChartKind.Time,
-            "as they ended",
+            "counted on completion",
             "/s",
             false,
             [.. group.Targets.Select(MakePanel)]
@@ -214,8 +212,8 @@ internal static class ChartBuilder
             if (counts.Count == 0)
                 return PanelMaker.Make(target, []);
 
-            // A second in which none ended is a zero, not a gap; the last second is seldom a whole one and would look
-            // like a fall.
+            // A second without a completed cycle is a zero, not a gap. The last second is usually incomplete and would
+            // look like a drop.
             var end = Math.Max(1, Math.Min(counts.Keys.Max() + 1, (int)RunFigures.Seconds(target.Typical)));
             List<double?[]> points =
             [
@@ -233,7 +231,7 @@ internal static class ChartBuilder
             $"latency-{id}",
             title,
             ChartKind.Time,
-            "of those that ended in each second",
+            "by the second in which they completed",
             "ms",
             false,
             [.. group.Targets.Select(MakePanel)]

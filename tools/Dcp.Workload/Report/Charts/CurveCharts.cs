@@ -3,7 +3,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report.Charts;
 
-/// <summary>Charts that have no time: over the number of clients, and over percentiles at a fixed rate.</summary>
+/// <summary>Charts that are not time series: by number of clients, and by percentile at a fixed rate.</summary>
 internal static class CurveCharts
 {
     public static Chart OfClients(RunGroup group, Curve curve)
@@ -12,12 +12,12 @@ internal static class CurveCharts
             "clients",
             "Throughput and latency by number of clients",
             ChartKind.Clients,
-            group.HasRounds ? "medians of the rounds; a ring marks the bend" : "a ring marks the bend",
+            group.HasRounds ? "median across rounds; a ring marks the knee" : "a ring marks the knee of the curve",
             "",
             false,
             [
                 Panel("Cycles per second", run => RunFigures.CyclesPerSecond(run), isLogarithmic: false),
-                Panel("99th percentile of a cycle, ms", run => RunFigures.Cycle(run)?.P99Ms, isLogarithmic: true),
+                Panel("Cycle latency, p99 (ms)", run => RunFigures.Cycle(run)?.P99Ms, isLogarithmic: true),
             ],
             [.. curve.Levels.Select(level => Numbers.Whole(level.Baseline.Rounds[0].Connections))]
         );
@@ -26,7 +26,7 @@ internal static class CurveCharts
             new(
                 title,
                 "",
-                $"{title} by number of clients; the tables have the figures",
+                $"{title} by number of clients; the values are in the tables",
                 [.. group.Targets.Select(target => Line(target, figure))]
             )
             {
@@ -65,7 +65,7 @@ internal static class CurveCharts
                 new Panel(
                     "",
                     "",
-                    "latency of a cycle by percentile; the table has the figures",
+                    "cycle latency by percentile; the values are in the table",
                     [
                         .. group.Targets.Select(target => new Series(
                             target.Label,

@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Report.Charts;
 
-/// <summary>One of the database's charts, with its form for each kind of server.</summary>
-/// <param name="Postgres">PostgreSQL's equivalents; none where it has none.</param>
-/// <param name="Needs">Requirement for having figures; or, without an equivalent, the reason for that.</param>
+/// <summary>A database chart, with its definition for each database product.</summary>
+/// <param name="Postgres">The equivalents on PostgreSQL; empty if there are none.</param>
+/// <param name="Needs">The prerequisite for having data, or the reason why PostgreSQL has no equivalent.</param>
 internal sealed record DatabaseChart(
     string Id,
     string Title,
@@ -11,8 +11,8 @@ internal sealed record DatabaseChart(
     string Needs
 );
 
-/// <summary>One way to fill a chart from samples: the first way for which there are figures is taken.</summary>
-/// <param name="Note">Exact meaning and source of the figures.</param>
+/// <summary>A set of metrics that can fill a chart. The first set that has data is used.</summary>
+/// <param name="Note">The exact meaning and source of the data.</param>
 internal sealed record ChartForm(string Note, string Unit, params IReadOnlyList<ChartLine> Lines)
 {
     public bool Stacked { get; init; }

@@ -3,12 +3,12 @@ using Dcp.Workload.Sampling;
 namespace Dcp.Workload.Report.Charts;
 
 /// <summary>
-/// The eighteen charts by which CockroachDB's console shows what pooling changes, in their usual order, each with what
-/// comes nearest to it on PostgreSQL.
+/// The eighteen charts of CockroachDB's DB Console that show the effect of pooling, in their usual order, each with its
+/// closest equivalent on PostgreSQL.
 /// </summary>
 internal static class DatabaseCharts
 {
-    private const string OwnHost = "needs the database on the host of the one who samples";
+    private const string OwnHost = "needs the database to run on the same host as the load generator";
     private const string Timing = "needs track_io_timing = on";
 
     private static readonly ChartLine[] Cpu =
@@ -36,30 +36,30 @@ internal static class DatabaseCharts
                     new ChartLine(MetricTable.Transactions, "transactions", "middle")
                 ),
             ],
-            "needs a login that may read pg_stat_database"
+            "needs a role that can read pg_stat_database"
         ),
         new(
             "service",
             "Service latency",
             new(
-                "sql_service_latency, percentiles of each second",
+                "sql_service_latency, percentiles per second",
                 "ms",
                 Percentiles(MetricTable.ServiceP50, MetricTable.ServiceP99)
             ),
             [
                 new(
-                    "mean of the statements of each second, in the executor (pg_stat_statements.total_exec_time / calls); PostgreSQL keeps no percentiles",
+                    "mean execution time (pg_stat_statements.total_exec_time / calls); PostgreSQL has no percentiles",
                     "ms",
                     Line(MetricTable.StatementMean, "mean")
                 ),
             ],
-            "needs the extension pg_stat_statements"
+            "needs the pg_stat_statements extension"
         ),
         new(
             "cpu",
             "CPU percent",
             new("sys_cpu_combined_percent_normalized; percent of all cores", "%", Cpu) { Stacked = true },
-            [new("of all cores of the host, by process (/proc/PID/stat)", "%", Cpu) { Stacked = true }],
+            [new("percent of all cores, by process (/proc/PID/stat)", "%", Cpu) { Stacked = true }],
             OwnHost
         ),
         new(
@@ -75,7 +75,7 @@ internal static class DatabaseCharts
             ),
             [
                 new(
-                    "all processes, what they share counted once (PSS of /proc/PID/smaps_rollup)",
+                    "all processes, with shared memory counted once (PSS in /proc/PID/smaps_rollup)",
                     "MB",
                     Line(MetricTable.DatabaseMemory, "database"),
                     new ChartLine(MetricTable.PoolerMemory, "pooler", "pooler")
@@ -89,10 +89,11 @@ internal static class DatabaseCharts
             new("sys_host_disk_read_count, the host's disks", "/s", Line(MetricTable.DiskReads, "the host's disks")),
             [
                 new(
-                    "the host's disks (/proc/diskstats); blocks that the database had not in its buffers (pg_stat_database.blks_read, from 16 on pg_stat_io)",
+                    "the host's disks (/proc/diskstats); blocks not found in shared buffers "
+                        + "(pg_stat_database.blks_read, or pg_stat_io in PostgreSQL 16 and later)",
                     "/s",
                     Line(MetricTable.DiskReads, "the host's disks"),
-                    new ChartLine(MetricTable.BlockReads, "blocks, page cache included", "middle")
+                    new ChartLine(MetricTable.BlockReads, "blocks, including page cache hits", "middle")
                 ),
             ],
             OwnHost
@@ -103,7 +104,8 @@ internal static class DatabaseCharts
             new("sys_host_disk_write_count, the host's disks", "/s", Line(MetricTable.DiskWrites, "the host's disks")),
             [
                 new(
-                    "the host's disks (/proc/diskstats); blocks and WAL that the database wrote (pg_stat_bgwriter, pg_stat_wal, from 16 on pg_stat_io)",
+                    "the host's disks (/proc/diskstats); blocks and WAL written by the database "
+                        + "(pg_stat_bgwriter, pg_stat_wal, and pg_stat_io in PostgreSQL 16 and later)",
                     "/s",
                     Line(MetricTable.DiskWrites, "the host's disks"),
                     new ChartLine(MetricTable.BlockWrites, "blocks and WAL", "middle")
@@ -118,7 +120,7 @@ internal static class DatabaseCharts
                 "sql_conns; sql_statements_active",
                 "",
                 Line(MetricTable.OpenSessions, "open"),
-                new ChartLine(MetricTable.ActiveSessions, "statements active", "middle")
+                new ChartLine(MetricTable.ActiveSessions, "active statements", "middle")
             ),
             [
                 new(
@@ -126,10 +128,10 @@ internal static class DatabaseCharts
                     "",
                     Line(MetricTable.OpenSessions, "open"),
                     new ChartLine(MetricTable.ActiveSessions, "active", "middle"),
-                    new ChartLine(MetricTable.IdleInTransaction, "idle in a transaction", "rest")
+                    new ChartLine(MetricTable.IdleInTransaction, "idle in transaction", "rest")
                 ),
             ],
-            "needs a member of pg_monitor"
+            "needs the pg_monitor role"
         ),
         new(
             "connection-rate",
@@ -142,7 +144,7 @@ internal static class DatabaseCharts
             ),
             [
                 new(
-                    "pg_stat_database.sessions, new in each second; most connections are opened before the run begins, at 0 s",
+                    "new sessions (pg_stat_database.sessions); most are opened before the run starts at 0 s",
                     "/s",
                     Line(MetricTable.NewSessions, "new")
                 ),
@@ -153,8 +155,8 @@ internal static class DatabaseCharts
             "open-transactions",
             "Open transactions",
             new("sql_txns_open", "", Line(MetricTable.OpenTransactions, "open")),
-            [new("sessions of pg_stat_activity with an xact_start", "", Line(MetricTable.OpenTransactions, "open"))],
-            "needs a member of pg_monitor"
+            [new("pg_stat_activity rows with an xact_start", "", Line(MetricTable.OpenTransactions, "open"))],
+            "needs the pg_monitor role"
         ),
         new(
             "contention",
@@ -167,21 +169,21 @@ internal static class DatabaseCharts
             ),
             [
                 new(
-                    "sessions that wait for each other: wait_event_type Lock (rows, tables) and LWLock (inside the server) of pg_stat_activity",
+                    "sessions in pg_stat_activity with wait_event_type Lock (rows, tables) or LWLock (internal)",
                     "",
                     Line(MetricTable.WaitingForLock, "waiting for a lock"),
-                    new ChartLine(MetricTable.WaitsLwLock, "waiting inside the server", "middle")
+                    new ChartLine(MetricTable.WaitsLwLock, "waiting for an LWLock", "middle")
                 ),
             ],
-            "needs a member of pg_monitor"
+            "needs the pg_monitor role"
         ),
         new(
             "kv-latency",
             "KV latency",
-            new("exec_latency, percentiles of each second", "ms", Percentiles(MetricTable.KvP50, MetricTable.KvP99)),
+            new("exec_latency, percentiles per second", "ms", Percentiles(MetricTable.KvP50, MetricTable.KvP99)),
             [
                 new(
-                    "nearest on PostgreSQL: reading a block, mean (pg_stat_database.blk_read_time / blks_read)",
+                    "PostgreSQL equivalent: mean block read time (pg_stat_database.blk_read_time / blks_read)",
                     "ms",
                     Line(MetricTable.BlockRead, "mean")
                 ),
@@ -194,24 +196,24 @@ internal static class DatabaseCharts
             new("sql_mem_root_current", "MB", Line(MetricTable.SqlMemory, "SQL memory")),
             [
                 new(
-                    "nearest on PostgreSQL: what sorts and hashes wrote to disk, because work_mem was too little (pg_stat_database.temp_bytes)",
+                    "PostgreSQL equivalent: sorts and hashes that spilled to disk (pg_stat_database.temp_bytes)",
                     "MB/s",
                     Line(MetricTable.TemporaryFiles, "written")
                 ),
             ],
-            "needs a login that may read pg_stat_database"
+            "needs a role that can read pg_stat_database"
         ),
         new(
             "wal-sync",
             "WAL sync latency",
             new(
-                "storage_wal_fsync_latency, p99 of each second",
+                "storage_wal_fsync_latency, p99 per second",
                 "ms",
                 new ChartLine(MetricTable.WalSyncP99, "p99", "strong")
             ),
             [
                 new(
-                    "mean of each second (pg_stat_wal.wal_sync_time / wal_sync, from 18 on pg_stat_io)",
+                    "mean (pg_stat_wal.wal_sync_time / wal_sync, or pg_stat_io in PostgreSQL 18 and later)",
                     "ms",
                     Line(MetricTable.WalSync, "mean")
                 ),
@@ -222,33 +224,34 @@ internal static class DatabaseCharts
             "commit-latency",
             "Commit latency",
             new(
-                "raft_process_logcommit_latency, percentiles of each second",
+                "raft_process_logcommit_latency, percentiles per second",
                 "ms",
                 Percentiles(MetricTable.CommitP50, MetricTable.CommitP99)
             ),
             [
-                new("COMMIT, mean of each second (pg_stat_statements)", "ms", Line(MetricTable.CommitMean, "mean")),
+                new("mean time of COMMIT (pg_stat_statements)", "ms", Line(MetricTable.CommitMean, "mean")),
                 new(
-                    "sessions that wait for their commit (wait_event WALSync, WALWrite, SyncRep): here commits are no statements of their own",
+                    "sessions waiting to commit (wait_event WALSync, WALWrite, SyncRep), "
+                        + "because no separate COMMIT statements were recorded",
                     "",
                     Line(MetricTable.WaitingForCommit, "waiting")
                 ),
             ],
-            "needs a member of pg_monitor"
+            "needs the pg_monitor role"
         ),
         new(
             "kv-slots",
             "KV slots exhausted",
             new(
-                "admission_granter_slots_exhausted_duration_kv, part of each second",
+                "admission_granter_slots_exhausted_duration_kv, time per second",
                 "ms",
                 Line(MetricTable.SlotsExhausted, "exhausted")
             ),
             [
                 new(
-                    "nearest on PostgreSQL: active sessions beyond the number of cores",
+                    "PostgreSQL equivalent: active sessions in excess of the number of cores",
                     "",
-                    Line(MetricTable.BeyondCores, "beyond")
+                    Line(MetricTable.BeyondCores, "excess sessions")
                 ),
             ],
             OwnHost
@@ -257,30 +260,31 @@ internal static class DatabaseCharts
             "io-tokens",
             "IO tokens exhausted",
             new(
-                "admission_granter_io_tokens_exhausted_duration_kv, part of each second",
+                "admission_granter_io_tokens_exhausted_duration_kv, time per second",
                 "ms",
                 Line(MetricTable.TokensExhausted, "exhausted")
             ),
             [
                 new(
-                    "nearest on PostgreSQL: blocks that sessions had to write themselves (pg_stat_bgwriter.buffers_backend, from 16 on pg_stat_io)",
+                    "PostgreSQL equivalent: blocks written by backends "
+                        + "(pg_stat_bgwriter.buffers_backend, or pg_stat_io in PostgreSQL 16 and later)",
                     "/s",
                     Line(MetricTable.SessionWrites, "blocks")
                 ),
             ],
-            "needs a login that may read pg_stat_bgwriter"
+            "needs a role that can read pg_stat_bgwriter"
         ),
         new(
             "cpu-queueing",
             "CPU queueing delay",
             new(
-                "admission_wait_durations_kv, p99 of each second",
+                "admission_wait_durations_kv, p99 per second",
                 "ms",
                 new ChartLine(MetricTable.QueueP99, "p99", "strong")
             ),
             [
                 new(
-                    "processes of the database that wait for a core, on average (/proc/PID/schedstat)",
+                    "mean number of database processes waiting for a CPU (/proc/PID/schedstat)",
                     "",
                     Line(MetricTable.RunQueue, "waiting")
                 ),
@@ -291,13 +295,13 @@ internal static class DatabaseCharts
             "scheduling",
             "Scheduling latency",
             new(
-                "go_scheduler_latency, percentiles of each second",
+                "go_scheduler_latency, percentiles per second",
                 "ms",
                 Percentiles(MetricTable.SchedulingP50, MetricTable.SchedulingP99)
             ),
             [
                 new(
-                    "the database's processes, mean wait for a core before each turn (/proc/PID/schedstat)",
+                    "mean time that a database process waits for a CPU per time slice (/proc/PID/schedstat)",
                     "ms",
                     Line(MetricTable.SchedulingMean, "mean")
                 ),

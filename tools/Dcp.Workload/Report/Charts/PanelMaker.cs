@@ -3,10 +3,10 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report.Charts;
 
-/// <summary>Panels over time, from one run each.</summary>
+/// <summary>Builds time series panels, each from a single run.</summary>
 internal static class PanelMaker
 {
-    // Seconds without a sample over which no line is drawn.
+    // Seconds. The line is interrupted where samples are further apart than this.
     private const double LongestGap = 15;
 
     public static Panel Make(TargetRuns target, IReadOnlyList<Series> series) =>
@@ -17,10 +17,8 @@ internal static class PanelMaker
             series
         );
 
-    /// <summary>
-    /// Metrics of a run's samples; those that were not sampled are left out.
-    /// </summary>
-    /// <param name="isMeasured">Show zeros for a run without any figures of the database.</param>
+    /// <summary>Builds a panel from a run's samples, omitting metrics that were not sampled.</summary>
+    /// <param name="isMeasured">True to show zeros if the run has none of these database metrics.</param>
     public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool isMeasured)
     {
         var run = target.Typical;
@@ -65,7 +63,7 @@ internal static class PanelMaker
             double[] values = [.. one.Points.Select(point => point[1]).OfType<double>()];
             var name = series.Count == 1 ? "" : one.Name + ": ";
             if (values.Length > 0 && (values.Max() > 0 || series.Count == 1))
-                words.Add($"{name}mean {Numbers.Short(values.Average())}, highest {Numbers.Short(values.Max())}");
+                words.Add($"{name}mean {Numbers.Short(values.Average())}, max {Numbers.Short(values.Max())}");
         }
 
         return words.Count == 0 ? "all zero" : string.Join("; ", words);

@@ -4,22 +4,20 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>
-/// Figures that a table of latencies does not show: connecting, waiting for a server, failures, and wall-clock time.
-/// </summary>
+/// <summary>Metrics that the latency tables do not show: connect time, pool wait, CPU, errors and duration.</summary>
 internal static class BeyondLatencySection
 {
     public static Section Make(RunGroup group)
     {
         return new Section(
-            "Beyond latency",
-            "connecting, waiting for a server, CPU, errors",
+            "Other metrics",
+            "connect time, pool wait, CPU and errors",
             $"""
             <div class="wide"><table class="facts">
             <thead><tr><th></th>{Page.HeadsOf(group)}</tr></thead>
             <tbody>
             {Row(
-                "Wall clock",
+                "Elapsed time",
                 run => RunFigures.Seconds(run),
                 seconds => Numbers.Duration(TimeSpan.FromSeconds(seconds))
             )}
@@ -29,34 +27,34 @@ internal static class BeyondLatencySection
                 run => RunFigures.OperationsPerSecond(run),
                 Numbers.Short
             )}
-            {Row("First cycle of each client, all at once: mean", run => run.First?.MeanMs, Numbers.Latency)}
-            {Row("First cycle of each client, all at once: longest", run => run.First?.MaxMs, Numbers.Latency)}
-            {Row("Opening a connection, mean", run => Connect(run, connect => connect.MeanMs), Numbers.Latency)}
-            {Row("Opening a connection, p99", run => Connect(run, connect => connect.P99Ms), Numbers.Latency)}
-            {Row("Opening a connection, longest", run => Connect(run, connect => connect.MaxMs), Numbers.Latency)}
-            {Row("Waiting for a server, mean of each assignment", RunFigures.WaitPerAssignmentMs, Numbers.Latency)}
-            {Row("Waiting for a server, all clients together", run => run.PoolWait?.TotalMs, Numbers.Latency)}
+            {Row("First cycle (cold start), mean", run => run.First?.MeanMs, Numbers.Latency)}
+            {Row("First cycle (cold start), max", run => run.First?.MaxMs, Numbers.Latency)}
+            {Row("Connect time, mean", run => Connect(run, connect => connect.MeanMs), Numbers.Latency)}
+            {Row("Connect time, p99", run => Connect(run, connect => connect.P99Ms), Numbers.Latency)}
+            {Row("Connect time, max", run => Connect(run, connect => connect.MaxMs), Numbers.Latency)}
+            {Row("Wait for a server connection, mean", RunFigures.WaitPerAssignmentMs, Numbers.Latency)}
+            {Row("Wait for a server connection, total", run => run.PoolWait?.TotalMs, Numbers.Latency)}
             {Row(
-                "CPU of the database, mean (all cores are 100 %)",
+                "Database CPU, mean (100 % is all cores)",
                 run => RunFigures.Mean(run, MetricTable.DatabaseCpu),
                 Percent
             )}
-            {Row("CPU of the pooler, mean", run => RunFigures.Mean(run, MetricTable.PoolerCpu), Percent)}
-            {Row("CPU of the clients, mean", run => RunFigures.Mean(run, MetricTable.LoadCpu), Percent)}
-            {Row("CPU of the whole host, mean", run => RunFigures.Mean(run, MetricTable.HostCpu), Percent)}
+            {Row("Pooler CPU, mean", run => RunFigures.Mean(run, MetricTable.PoolerCpu), Percent)}
+            {Row("Load generator CPU, mean", run => RunFigures.Mean(run, MetricTable.LoadCpu), Percent)}
+            {Row("Host CPU, mean", run => RunFigures.Mean(run, MetricTable.HostCpu), Percent)}
             {Row(
-                "Time in which a process of the host waited for a core (PSI)",
+                "Host CPU pressure (PSI): time with a process waiting for a CPU",
                 run => RunFigures.Mean(run, MetricTable.HostCpuPressure),
                 Percent
             )}
-            {Row("Timers of the clients late, p95: they waited for a core", RunFigures.TimersLateMs, Numbers.Latency)}
+            {Row("Timer delay in the load generator, p95", RunFigures.TimersLateMs, Numbers.Latency)}
             {Row("Deadlocks", run => RunFigures.Integral(run, MetricTable.Deadlocks), Numbers.Whole)}
             {Row(
                 "Retries after a serialization failure or a deadlock (40001, 40P01)",
                 run => run.Retries,
                 Numbers.Whole
             )}
-            {Row("Connections lost and opened again", run => run.Reconnects, Numbers.Whole)}
+            {Row("Reconnects", run => run.Reconnects, Numbers.Whole)}
             {Row("Failed operations", run => run.Errors.Sum(error => error.Count), Numbers.Whole)}
             </tbody></table></div>
             {group.Targets.SelectMany(target =>
@@ -76,9 +74,9 @@ internal static class BeyondLatencySection
 
     private static Html Errors(TargetRuns target, RunResult run) =>
         $"""
-            <h3 class="run {target.Role}">Errors of {RunGroup.NameOf(target, run)}</h3>
+            <h3 class="run {target.Role}">Errors: {RunGroup.NameOf(target, run)}</h3>
             <div class="wide"><table class="errors">
-            <thead><tr><th>operation</th><th>SQLSTATE</th><th>count</th><th>for example</th></tr></thead>
+            <thead><tr><th>operation</th><th>SQLSTATE</th><th>count</th><th>example</th></tr></thead>
             <tbody>{run.Errors.Select(Error)}</tbody>
             </table></div>
             """;

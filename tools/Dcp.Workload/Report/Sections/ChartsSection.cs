@@ -6,15 +6,15 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>Charts and the JSON from which the page's script draws them.</summary>
 internal static class ChartsSection
 {
-    /// <summary>Charts of the clients' figures over time.</summary>
+    /// <summary>Time series measured by the clients.</summary>
     public static Section? OfClients(RunGroup group, string id)
     {
         var charts = ChartBuilder.OfClients(group);
         return charts.Count == 0
             ? null
             : new Section(
-                "What the clients saw",
-                "throughput and latency, second by second",
+                "Client metrics",
+                "throughput and latency over time",
                 $"""
                 <p class="note">{Intro(group)}</p>
                 {Render(charts, group, id)}
@@ -27,17 +27,17 @@ internal static class ChartsSection
     {
         var isSampled = group.Targets.Any(target => target.Typical.Samples.Count > 0);
         return new Section(
-            "Inside the database",
+            "Database metrics",
             isSampled ? "sessions, CPU, memory, disk, locks and commits" : "not sampled",
             isSampled ? Charts(group, id) : Hint
         );
     }
 
-    /// <summary>Charts as rows of panels, and their data behind them.</summary>
-    /// <param name="id">Unique within the page; begins the ids of the panels.</param>
+    /// <summary>Renders each chart as a row of panels, followed by the data.</summary>
+    /// <param name="id">Prefix of the panel IDs; must be unique within the page.</param>
     public static Html Render(IReadOnlyList<Chart> charts, RunGroup group, string id)
     {
-        // The serializer writes <, > and & as escapes, so the text cannot end the element that holds it.
+        // The serializer escapes <, > and &, so the data cannot close the script element.
         ChartSet set = new(Math.Ceiling(group.Seconds), [.. charts.Where(chart => chart.Missing is null)]);
         var json = Html.Raw(JsonSerializer.Serialize(set, ChartJson.Default.ChartSet));
         return $"""
@@ -48,24 +48,24 @@ internal static class ChartsSection
 
     private static Html Hint =>
         $"""
-            <p class="note">The database was not sampled during these runs. <code>dcp workload run … --sample URI</code> does that once a second,
-            over a connection of its own to the database itself.</p>
+            <p class="note">The database was not sampled during these runs.
+            <code>dcp workload run … --sample URI</code> samples it once a second over a direct connection.</p>
             """;
 
     private static Html Charts(RunGroup group, string id) =>
         $"""
         <p class="note">Sampled once a second. {(group.IsCockroach
-            ? "From the node's _status/vars."
-            : "The charts are CockroachDB's; each shows what comes nearest to it on PostgreSQL, or says that nothing does.")} {Intro(group)}</p>
+            ? "The metrics come from the node's _status/vars."
+            : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {Intro(group)}</p>
         {Render(ChartBuilder.OfDatabase(group), group, id)}
         """;
 
     private static string Intro(RunGroup group)
     {
-        var rounds = group.HasRounds ? " Of several rounds the one in the middle by throughput is drawn." : "";
+        var rounds = group.HasRounds ? " The charts show the round with the median throughput." : "";
         return group.IsComparison
-            ? $"The panels of a row have the same axes, in seconds since the start of each run.{rounds}"
-            : $"In seconds since the start of the run.{rounds}";
+            ? $"Panels in a row share their axes. Time is in seconds from the start of each run.{rounds}"
+            : $"Time is in seconds from the start of the run.{rounds}";
     }
 
     private static Html Row(Chart chart, string id) =>
@@ -88,7 +88,7 @@ internal static class ChartsSection
     {
         var head = panel.Title.Length == 0 ? Html.Empty : (Html)$"""<p class="run {panel.Role}">{panel.Title}</p>""";
         return panel.Series.Count == 0
-            ? (Html)$"""<div class="panel">{head}<div class="chart none">no figures in this run</div></div>"""
+            ? (Html)$"""<div class="panel">{head}<div class="chart none">no data for this run</div></div>"""
             : (Html)
                 $"""
                     <div class="panel">{head}

@@ -4,9 +4,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>
-/// The targets' latencies by operation, a table for each of mean, p95, p99 and max, with the change in percent.
-/// </summary>
+/// <summary>Latency by operation and target, with one table each for mean, p95, p99 and maximum.</summary>
 internal static class ComparisonSection
 {
     private static readonly Func<OperationResult, double> Longest = one => one.MaxMs;
@@ -23,16 +21,17 @@ internal static class ComparisonSection
     {
         if (!group.IsComparison)
             return null;
-        var rounds = group.HasRounds ? " Medians of the rounds; below them the lowest and the highest." : "";
+        var rounds = group.HasRounds ? " Each value is the median across rounds, with the range below it." : "";
         var skipped = group.Runs.Any(run => run.Operations.Any(operation => operation.Skipped is null))
-            ? " These results are of an earlier version, which counted a transaction that a cycle left out as one that took no time."
+            ? " These results come from an older version of dcp, which counted skipped transactions as taking no time."
             : "";
         return new Section(
             "Latency by operation",
             "mean, p95, p99 and maximum of each transaction",
             $"""
-            <p class="note">In milliseconds, as the clients saw them, of transactions that were executed. A difference stands here only if all
-            rounds of one target lie apart from those of the other, and further than equal runs from each other.{rounds}{skipped}</p>
+            <p class="note">Latencies are in milliseconds, measured by the clients. Skipped transactions are excluded.
+            A difference is shown only if it is statistically significant and exceeds the variation between identical
+            runs.{rounds}{skipped}</p>
             <div class="tables n{Math.Min(3, group.Targets.Count)}">{Tables.Select(table =>
                 Table(group, table.Title, table.Value)
             )}</div>
@@ -74,7 +73,7 @@ internal static class ComparisonSection
 
     private static Html Cells(RunGroup group, TargetRuns other, string operation, Func<OperationResult, double> value)
     {
-        // The longest of all is a single one: chance decides it.
+        // The maximum is a single sample, so it is too noisy to compare.
         var change = value != Longest ? group.Compare(other, operation, value) : null;
         return $"""
             <td>{Page.Cell(other.Of(operation, value), Numbers.Short)}</td><td class="change {Page.ClassOf(

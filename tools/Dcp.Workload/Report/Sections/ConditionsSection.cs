@@ -3,17 +3,17 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>Information that a reader needs to judge the figures and to reproduce them.</summary>
+/// <summary>The details that a reader needs to judge and reproduce the results.</summary>
 internal static class ConditionsSection
 {
-    /// <summary>Options with these names get a place of their own.</summary>
+    /// <summary>This option is shown above the table instead of in it.</summary>
     private const string Command = "command";
 
     public static Section Make(RunGroup group)
     {
         return new Section(
-            "Conditions",
-            "machine, settings, and the command that repeats this",
+            "Test setup",
+            "machine, settings and command line",
             $"""
             {Commands(group)}
             <div class="wide"><table class="facts conditions">
@@ -29,7 +29,7 @@ internal static class ConditionsSection
                 Row(name, run => Value(run.Options, name))
             )}
             {Names(group, run => run.Arguments).Select(name => Row(name, run => Value(run.Arguments, name)))}
-            {Row("result", run => run.RunName + RunResultFile.Extension)}
+            {Row("result file", run => run.RunName + RunResultFile.Extension)}
             </tbody></table></div>
             """
         );
@@ -59,7 +59,7 @@ internal static class ConditionsSection
                 .Distinct(),
         ];
         return $"""
-            <p>To do it again (URIs are kept without their passwords):</p><pre>{string.Join('\n', commands)}</pre>
+            <p>To repeat the test (passwords are omitted from URIs):</p><pre>{string.Join('\n', commands)}</pre>
             """;
     }
 

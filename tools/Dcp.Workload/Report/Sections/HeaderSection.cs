@@ -3,9 +3,7 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>
-/// Description of the runs with their time and machine, failures, the main figures, and their meaning.
-/// </summary>
+/// <summary>The top of the page: the main result, failures, the key metrics and the caveats.</summary>
 internal static class HeaderSection
 {
     public static Html Render(RunGroup group)
@@ -17,12 +15,16 @@ internal static class HeaderSection
                 first.StartTime
             )}{Rounds(group)}</p>
             <h1>{Title(group)}</h1>
+            <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
+            think time. Throughput is measured in cycles per second.</p>
             {Failures(group)}{Results(group)}{Warning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{Tiles(
                 group,
                 other
             )}</div>""")}
             <p class="limits">{string.Join(' ', Caveats(group))}</p>
-            {group.Others.SelectMany(other => Notes(group, other)).Select(note => (Html)$"""<p class="finding">{note}</p>""")}
+            {group.Others.SelectMany(other => Findings.Notes(group, other)).Select(note =>
+                (Html)$"""<p class="finding">{note}</p>"""
+            )}
             </header>
             """;
     }
@@ -45,14 +47,8 @@ internal static class HeaderSection
                     """
         );
 
-    /// <summary>Facts that a reader must know before trusting the figures.</summary>
     private static IEnumerable<string> Caveats(RunGroup group) =>
         [.. Limits.Sentences(group), .. group.IsComparison ? new[] { Findings.Control(group) }.OfType<string>() : []];
-
-    private static IEnumerable<string> Notes(RunGroup group, TargetRuns other) =>
-        new[] { Findings.Details(group, other) }
-            .Where(text => text.Length > 0)
-            .Concat(Findings.Sentences(group, other));
 
     private static Html Failures(RunGroup group) =>
         Findings.Failures(group) is { } failures
@@ -74,9 +70,9 @@ internal static class HeaderSection
         var isPartial = group.Runs.Any(run => run.Partial is not null);
         var what = (group.IsComparison, isPartial) switch
         {
-            (true, true) => "Partial results: these runs did not do the same work; compare with care",
-            (true, false) => "These runs did not do the same work; compare with care",
-            _ => "Partial results: this run is not complete",
+            (true, true) => "Partial results. These runs did not do the same work, so compare them with care",
+            (true, false) => "These runs did not do the same work, so compare them with care",
+            _ => "Partial results. This run is incomplete",
         };
         return $"""
             <p class="warning"><b>{what}:</b> {string.Join("; ", differences)}.</p>
@@ -89,11 +85,11 @@ internal static class HeaderSection
         IEnumerable<Html?> tiles =
         [
             Tile("Cycles per second", run => RunFigures.CyclesPerSecond(run), Numbers.Short, isTime: false, false),
-            Tile("Cycle, mean", run => RunFigures.Cycle(run)?.MeanMs, Numbers.Latency),
-            Tile("Cycle, p99", run => RunFigures.Cycle(run)?.P99Ms, Numbers.Latency),
-            Tile("First cycle, all at once, p95", run => run.First?.P95Ms, Numbers.Latency),
+            Tile("Cycle latency, mean", run => RunFigures.Cycle(run)?.MeanMs, Numbers.Latency),
+            Tile("Cycle latency, p99", run => RunFigures.Cycle(run)?.P99Ms, Numbers.Latency),
+            Tile("First cycle (cold start), p95", run => run.First?.P95Ms, Numbers.Latency),
             Tile(
-                "Database sessions, at most",
+                "Database sessions, peak",
                 run => RunFigures.Highest(run, MetricTable.OpenSessions),
                 Numbers.Whole,
                 isTime: false
@@ -136,10 +132,10 @@ internal static class HeaderSection
     private static Html Range(Change? change, (Figure Before, Figure After) pair, Func<double, string> text)
     {
         if (change?.Range() is { } interval)
-            return $"""<p class="range">95 % interval {interval}</p>""";
+            return $"""<p class="range">95 % confidence interval {interval}</p>""";
         return pair.Before.Low >= pair.Before.High && pair.After.Low >= pair.After.High
             ? Html.Empty
-            : (Html)$"""<p class="range">rounds {Span(pair.Before)} → {Span(pair.After)}</p>""";
+            : (Html)$"""<p class="range">range {Span(pair.Before)} → {Span(pair.After)}</p>""";
 
         string Span(Figure figure) => $"{text(figure.Low)}–{text(figure.High)}";
     }

@@ -3,7 +3,7 @@ using Dcp.Workload.Report.Charts;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>Results for each number of clients: the curve, the point from which it falls, and the figures.</summary>
+/// <summary>Results by number of clients: the curve, its knee, and a table for each target.</summary>
 internal static class LevelsSection
 {
     public static Section? Make(RunGroup group, string id) =>
@@ -22,7 +22,7 @@ internal static class LevelsSection
                 IsOpen = group.Title.Length == 0 || curve.Levels.Count > 2,
             };
 
-    /// <summary>One number of clients is a point, which the table shows better.</summary>
+    /// <summary>A single point gets no chart, because the table shows it better.</summary>
     private static Html Chart(RunGroup group, Curve curve, string id) =>
         curve.Levels.Count > 1 ? ChartsSection.Render([CurveCharts.OfClients(group, curve)], group, id) : Html.Empty;
 

@@ -10,9 +10,9 @@ internal static class PhasesSection
             ? null
             : new Section(
                 "By phase",
-                "as the schedule had it",
+                "results for each phase of the schedule",
                 $"""
-                <p class="note">Clients came and went as the schedule says. Latencies of cycles in milliseconds.</p>
+                <p class="note">The number of clients followed the schedule. Cycle latencies are in milliseconds.</p>
                 <div class="tables">{group.Targets.Select(Table)}</div>
                 """
             );
@@ -23,7 +23,8 @@ internal static class PhasesSection
         return $"""
             <div class="wide"><table class="comparison">
             <caption class="{target.Role}">{target.Label}</caption>
-            <thead><tr><th>from</th><th>clients</th><th>rate</th><th>cycles/s</th><th>mean</th><th>p99</th><th>max</th></tr></thead>
+            <thead><tr><th>start</th><th>clients</th><th>rate</th><th>cycles/s</th>
+            <th>mean</th><th>p99</th><th>max</th></tr></thead>
             <tbody>{run.Levels.Select(level => Row(level, run))}</tbody>
             </table></div>
             """;

@@ -3,7 +3,7 @@ using Dcp.Workload.Report.Charts;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>Latencies at a rate that the targets were asked for, up to the rarest.</summary>
+/// <summary>Latency percentiles at a fixed request rate.</summary>
 internal static class RateSection
 {
     public static Section? Make(RunGroup group, string id) =>
@@ -13,12 +13,12 @@ internal static class RateSection
                 FixedRate.Heading(group),
                 FixedRate.Gist(group),
                 $"""
-                <p class="note">Cycles are due at random times, whether or not the last ones have ended, and their latency counts from then: as
-                users come, who do not wait for each other.</p>
+                <p class="note">Cycles are scheduled at random times, like requests from independent users, whether
+                or not earlier ones have finished. Latency is measured from the scheduled start.</p>
                 <p class="finding">{string.Join(' ', FixedRate.Sentences(group))}</p>
                 {ChartsSection.Render([CurveCharts.OfRate(group)], group, id)}
                 <div class="wide"><table class="comparison">
-                <thead><tr><th>latency of a cycle (ms)</th>{Page.HeadsOf(group)}</tr></thead>
+                <thead><tr><th>cycle latency (ms)</th>{Page.HeadsOf(group)}</tr></thead>
                 <tbody>{FixedRate.Percentiles.Select(one => Row(group, one.Name, one.Percentile))}</tbody>
                 </table></div>
                 """

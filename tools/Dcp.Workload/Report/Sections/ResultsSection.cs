@@ -4,19 +4,19 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>Each run's table of results, with the columns that load tools of this kind print.</summary>
+/// <summary>A results table for each run, with dbworkload's columns.</summary>
 internal static class ResultsSection
 {
-    // The first column is the operation's own.
+    // The operation's name is rendered separately, as the row heading.
     private static readonly OperationColumn[] Figures = [.. OperationColumn.Summary.Where(c => !c.IsText)];
 
     public static Section Make(RunGroup group) =>
         new(
             "Results",
-            "every run's table",
+            "a table for each run",
             $"""
-            <p class="note">Latencies in milliseconds, as the clients saw them; percentiles from the merged histograms of all workers.
-            Only transactions that were executed count.</p>
+            <p class="note">Latencies are in milliseconds, measured by the clients. Percentiles come from the
+            merged histograms of all workers. Skipped transactions are excluded.</p>
             {group.Targets.SelectMany(target => target.Rounds.Select(run => Tables(target, run)))}
             """
         );
@@ -29,12 +29,12 @@ internal static class ResultsSection
             {Table(run, run.Operations)}{Reference(run)}
             """;
 
-    /// <summary>The form of published results, for a comparison with those.</summary>
+    /// <summary>The results as dbworkload computes them, for comparison with published numbers.</summary>
     private static Html Reference(RunResult run) =>
         ReferenceForm.Differs(run)
             ? (Html)
                 $"""
-                    <details><summary>The same as dbworkload counts it: a transaction that a cycle left out took no time</summary>
+                    <details><summary>As dbworkload reports it, with skipped transactions counted as 0 ms</summary>
                     {Table(run, run.Operations.Select(ReferenceForm.Of))}</details>
                     """
             : Html.Empty;

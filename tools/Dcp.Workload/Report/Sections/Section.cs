@@ -1,6 +1,6 @@
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>A part of the page that the reader can open; if closed, it shows its title and main result.</summary>
+/// <summary>A collapsible section of the page. When closed, it shows its title and main result.</summary>
 /// <param name="Gist">Main result in a few words, next to the title.</param>
 internal sealed record Section(string Title, string Gist, Html Body)
 {

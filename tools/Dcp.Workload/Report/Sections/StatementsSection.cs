@@ -13,16 +13,16 @@ internal static class StatementsSection
         if (!group.Targets.Any(target => target.Typical.Statements.Count > 0))
             return null;
         var contention = group.IsCockroach
-            ? "contention is what the database measured"
-            : "contention is the time that sessions were seen waiting for locks, from one look a second";
+            ? "Contention is measured by the database"
+            : "Contention is the time spent waiting for locks, estimated from one sample per second";
         return new Section(
             "SQL activity",
-            "what the database executed",
+            "statements by total execution time",
             $"""
-            <p class="note">What the database executed, by its own account ({(
+            <p class="note">These statistics come from the database ({(
                 group.IsCockroach ? "crdb_internal.statement_statistics" : "pg_stat_statements"
-            )}):
-            times are those in the database, without the way to the client; {contention}.</p>
+            )}).
+            Times do not include the round trip to the client. {contention}.</p>
             {group.Targets.Select(Table)}
             """
         );
@@ -36,7 +36,7 @@ internal static class StatementsSection
         var all = run.Statements.Sum(statement => statement.TotalMs);
         var calls = run.Statements.Sum(statement => statement.Calls);
         var rest = run.Statements.Count - MostShown;
-        var more = rest > 0 ? $" {rest} more are in the result's file." : "";
+        var more = rest > 0 ? $" {rest} more are in the result file." : "";
         return $"""
             <h3 class="run {target.Role}">{target.Label}</h3>
             <div class="wide"><table class="statements">

@@ -3,7 +3,7 @@ using Dcp.Workload.Report.Charts;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>Parts of a cycle's time: connecting, waiting in the pool, execution.</summary>
+/// <summary>The breakdown of cycle time into connecting, pool wait, execution and the rest.</summary>
 internal static class TimeSection
 {
     public static Section? Make(RunGroup group, string id)
@@ -15,22 +15,23 @@ internal static class TimeSection
             .. group.Targets.Select(target => (target, TimeParts.Of(target.Typical))),
         ];
         return new Section(
-            "Where the time went",
-            "a mean cycle in parts",
+            "Latency breakdown",
+            "where an average cycle spends its time",
             $"""
-            <p class="note">A mean cycle in parts. The wait is counted by the pooler, execution by the database (pg_stat_statements or
-            statement_statistics), opening a connection by the clients (spread over all cycles). What was not measured is part of network, scheduling
+            <p class="note">The pooler measures the pool wait, the database measures execution
+            (pg_stat_statements or statement_statistics), and the clients measure connect time, which is averaged
+            over all cycles. Any time that was not measured is listed under network, scheduling
             and client.</p>
             {ChartsSection.Render([chart], group, id)}
             <div class="wide"><table class="facts">
             <thead><tr><th></th>{Page.HeadsOf(group)}</tr></thead>
             <tbody>
-            {Row("Opening the connection", parts => parts.Connect)}
-            {Row("Pauses of the workload", parts => parts.Pause)}
-            {Row("Waiting for a server in the pool", parts => parts.PoolWait)}
+            {Row("Connecting", parts => parts.Connect)}
+            {Row("Think time", parts => parts.Pause)}
+            {Row("Pool wait", parts => parts.PoolWait)}
             {Row("Execution in the database", parts => parts.Execution)}
-            {Row("Commit, from the sessions seen waiting for one", parts => parts.Commit)}
-            {Row("Network, scheduling, client, and what was not measured", parts => parts.Rest)}
+            {Row("Commit (estimated from sampled wait events)", parts => parts.Commit)}
+            {Row("Network, scheduling, client and unmeasured time", parts => parts.Rest)}
             </tbody></table></div>
             """
         );

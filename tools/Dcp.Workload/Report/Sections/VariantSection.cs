@@ -2,7 +2,7 @@ using Dcp.Workload.Output;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>The same work with its payloads stored in several ways, on each target.</summary>
+/// <summary>Compares the storage formats of a workload's payload on each target.</summary>
 internal static class VariantSection
 {
     public static Html Render(VariantComparison comparison)
@@ -20,7 +20,7 @@ internal static class VariantSection
                 comparison.Targets.SelectMany(target => Sentences(comparison, target))
             )}</p></header>
             <section>
-            <p class="note">Mean latencies in milliseconds, as the clients saw them.</p>
+            <p class="note">The tables show mean latency in milliseconds, measured by the clients.</p>
             <div class="tables">{comparison.Targets.Select(target => Table(comparison, target))}</div>
             </section>
             </article>
@@ -34,7 +34,8 @@ internal static class VariantSection
         foreach (var other in comparison.Variants.Skip(1))
         {
             if (first.On(target)?.Cycle is { } before && other.On(target)?.Cycle is { } after)
-                yield return $"{Numbers.Capital(target)}, a cycle took {Numbers.Latency(after.MeanMs)} on average with {other.Name} instead of "
+                yield return $"{Numbers.Capital(target)}: a cycle took {Numbers.Latency(after.MeanMs)} "
+                    + $"on average with {other.Name} instead of "
                     + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({Words(comparison, other, target, RunGroup.CycleId).Text}).";
         }
     }
