@@ -7,7 +7,7 @@ namespace Dcp.Server.Session;
 internal static class QueueLimit
 {
     private const string Remedy =
-        "Enlarge the pool, or let the clients that use the lock connect by an entry of their own in [databases].";
+        "Increase the pool size, or give the clients that use the lock their own entry in [databases].";
 
     /// <summary>Begins the time.</summary>
     internal static void Begin(ClientSession session)
@@ -78,9 +78,9 @@ internal static class QueueLimit
             return stop;
         if (AdvisoryLocks.Describe(pool) is not { } detail)
             return session.ServerPool.LoginFailure is { } failure
-                ? stop.Because($"The last login of dcp to the database failed: {failure.Message}")
+                ? stop.Because($"The pooler's last login to the database failed: {failure.Message}")
                 : stop;
-        session.Host.Log.Warn($"{session.LogName} no server became free: {detail}");
+        session.Host.Log.Warn($"{session.LogName} no server connection became available: {detail}");
         return stop with { Error = ErrorFields.Create("FATAL", stop.Error!.SqlState, stop.Reason, detail, Remedy) };
     }
 }

@@ -13,7 +13,7 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     internal static readonly StopRequest IdleTimeout = Fatal(SqlState.IdleSessionTimeout, "client_idle_timeout");
     internal static readonly StopRequest PinnedIdleTimeout = Fatal(
         SqlState.IdleSessionTimeout,
-        "pinned_idle_timeout: what the client left in its session kept a server"
+        "pinned_idle_timeout: idle for too long while pinned to a server connection"
     );
     internal static readonly StopRequest QueryWaitTimeout = Fatal(SqlState.TooManyConnections, "query_wait_timeout");
     internal static readonly StopRequest QueryTimeoutInQueue = Fatal(SqlState.QueryCanceled, "query_timeout");
@@ -26,7 +26,7 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     internal static readonly StopRequest ServerShutdown = Fatal(SqlState.AdminShutdown, "server shutting down");
     internal static readonly StopRequest AddressLeaves = Fatal(
         SqlState.AdminShutdown,
-        "the address moves to another node"
+        "the virtual IP address is moving to another node"
     );
     internal static readonly StopRequest SuspendTimeout = Fatal(SqlState.AdminShutdown, "suspend_timeout");
     internal static readonly StopRequest LifetimeOver = Fatal(SqlState.AdminShutdown, "client_lifetime: connect again");

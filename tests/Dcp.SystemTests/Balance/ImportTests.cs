@@ -80,7 +80,7 @@ public sealed class ImportTests(PostgresFixture postgres)
             "in",
             "stats"
         );
-        Assert.Equal(["16: left out: listen stats"], LeftOut(both));
+        Assert.Equal(["16: not imported: listen stats"], LeftOut(both));
 
         await WaitAsync(both, "pgb1 UP L4OK", "pgb2 UP L4OK");
         await AssertSameTargetsAsync(both, 10, "1111122222");
@@ -203,14 +203,14 @@ public sealed class ImportTests(PostgresFixture postgres)
         );
         Assert.Equal(
             [
-                "5: left out: mode http",
-                "17: left out: method OPTIONS",
-                "26: left out: ver HTTP/1.1",
-                "26: left out: hdr Host postgres",
-                "26: left out: method OPTIONS",
-                "28: left out: stick-table type ip size 10k expire 1h",
-                "29: left out: stick on src",
-                "33: left out: backend forgotten",
+                "5: not imported: mode http",
+                "17: not imported: method OPTIONS",
+                "26: not imported: ver HTTP/1.1",
+                "26: not imported: hdr Host postgres",
+                "26: not imported: method OPTIONS",
+                "28: not imported: stick-table type ip size 10k expire 1h",
+                "29: not imported: stick on src",
+                "33: not imported: backend forgotten",
             ],
             LeftOut(both)
         );
@@ -317,7 +317,7 @@ public sealed class ImportTests(PostgresFixture postgres)
         [
             .. both
                 .Import.Error.Split('\n')
-                .Where(line => line.Contains("left out: ", StringComparison.Ordinal))
+                .Where(line => line.Contains("not imported: ", StringComparison.Ordinal))
                 .Select(line =>
                     line[(line.IndexOf(".cfg:", StringComparison.Ordinal) + 5)..]
                         .Replace("warning: ", "", StringComparison.Ordinal)

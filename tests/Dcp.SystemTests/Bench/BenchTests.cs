@@ -70,7 +70,7 @@ public sealed class BenchTests : IDisposable
         ]);
 
         result.EnsureSuccess();
-        Assert.Contains("logins alone", result.Output, StringComparison.Ordinal);
+        Assert.Contains("logins only", result.Output, StringComparison.Ordinal);
         Assert.Matches(@"pgbouncer +[1-9][0-9,]* \(", result.Output);
     }
 

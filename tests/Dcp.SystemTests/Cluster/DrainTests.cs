@@ -21,7 +21,7 @@ public sealed class DrainTests(PostgresFixture postgres)
         await busy.ExecuteAsync("begin; insert into t values (1)");
 
         var drain = pooler.ConsoleAsync($"DRAIN \"{Leaving} 60000\"");
-        await pooler.WaitForLogAsync("the address moves");
+        await pooler.WaitForLogAsync("the virtual IP address is moving");
         var sentAway = await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"));
         Assert.Equal(PostgresErrorCodes.AdminShutdown, sentAway.SqlState);
         Assert.False(drain.IsCompleted);
@@ -63,7 +63,7 @@ public sealed class DrainTests(PostgresFixture postgres)
         await using var connection = await late;
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
         await busy.ExecuteAsync("commit");
-        Assert.Contains("accepted again", (await drain).Error, StringComparison.Ordinal);
+        Assert.Contains("ACCEPT canceled the drain", (await drain).Error, StringComparison.Ordinal);
         Assert.Equal("1", await busy.ScalarAsync("select 1"));
     }
 
@@ -92,7 +92,7 @@ public sealed class DrainTests(PostgresFixture postgres)
         var result = await pooler.ConsoleAsync(command);
 
         Assert.NotEqual(0, result.ExitCode);
-        Assert.Contains("takes an address", result.Error, StringComparison.Ordinal);
+        Assert.Contains("requires an address", result.Error, StringComparison.Ordinal);
     }
 
     private Task<PoolerProcess> StartAsync() =>

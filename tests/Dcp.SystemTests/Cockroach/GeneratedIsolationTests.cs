@@ -65,7 +65,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         }
 
         Assert.True(differences.Count == 0, $"{differences.Count} differ:\n{string.Join('\n', differences.Take(5))}");
-        Assert.DoesNotContain("cannot read", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("could not read", pooler.Log, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the first difference; empty if there is none.</summary>

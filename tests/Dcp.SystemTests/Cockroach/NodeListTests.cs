@@ -28,13 +28,13 @@ public sealed class NodeListTests(PostgresFixture postgres)
         var joined = cluster.Join();
         await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
         await pooler.WaitForLogAsync(
-            $"{database}/{joined.Address}:{cluster.Port} has joined the cluster, which lists it"
+            $"{database}/{joined.Address}:{cluster.Port} has joined the cluster's node list"
         );
         await Progress.UntilAsync(() => cluster.Nodes.All(node => node.Connections >= 4));
 
         await joined.StopAsync();
         await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
-        await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has left the cluster's list");
+        await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has left the cluster's node list");
         await load.PassAsync(200);
         await load.StopAsync();
         Assert.Empty(load.Errors);
@@ -54,7 +54,7 @@ public sealed class NodeListTests(PostgresFixture postgres)
             database,
             $"{cluster.Entry} node_list=cluster node_list_inter=200ms check_user={Users.Trust}"
         );
-        await pooler.WaitForLogAsync($"the nodes of {database} are not known, those that were are used");
+        await pooler.WaitForLogAsync($"could not list the nodes of {database}, using the last known list");
         await using var load = await NodeLoad.StartAsync(pooler, 4, database);
         await load.StopAsync();
         Assert.Empty(load.Errors);

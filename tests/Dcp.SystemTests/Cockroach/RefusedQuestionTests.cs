@@ -6,8 +6,8 @@ namespace Dcp.SystemTests.Cockroach;
 /// <summary>A PostgreSQL with revoked rights stands for databases that refuse dcp's questions.</summary>
 public sealed class RefusedQuestionTests(PostgresFixture postgres)
 {
-    private const string Catalogue = "cannot read the database's catalogue";
-    private const string State = "refuses dcp's question about a session";
+    private const string Catalogue = "could not read the system catalogs";
+    private const string State = "rejected dcp's session state query";
     private const string Tenant = "select coalesce(current_setting('app.tenant', true), '')";
 
     [Theory]

@@ -38,7 +38,7 @@ public sealed class RollingTests(PostgresFixture postgres)
             await node.StopAsync(
                 initialWait > 0
                     ? pooler.WaitForLogAsync(
-                        $"server app/{node.Address} is DRAIN, as it says itself: L7OKC 503 node is shutting down"
+                        $"server app/{node.Address} is DRAIN by its own report: L7OKC 503 node is shutting down"
                     )
                     : null
             );

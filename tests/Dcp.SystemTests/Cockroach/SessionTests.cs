@@ -53,7 +53,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         sleep.Cancel();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
-        await pooler.WaitForLogAsync("closing because: canceled: when that takes effect is not told");
+        await pooler.WaitForLogAsync("closing because: canceled: the request may still take effect");
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
     }
 
@@ -150,7 +150,7 @@ public sealed class SessionTests(PostgresFixture postgres)
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
         }
 
-        await pooler.WaitForLogAsync("its client's session moves");
+        await pooler.WaitForLogAsync("migrating the client's session");
     }
 
     /// <summary>CockroachDB gives no session away that has made a temporary table.</summary>
@@ -167,7 +167,8 @@ public sealed class SessionTests(PostgresFixture postgres)
         TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var stopping = node.StopAsync(asked.Task);
         await pooler.WaitForLogAsync(
-            "stays with its server, which is to be closed: cannot serialize session with temporary schemas"
+            "could not be moved off a server connection that is due to close: "
+                + "cannot serialize session with temporary schemas"
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from mine"));
         asked.SetResult();
@@ -190,7 +191,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         }
 
         Assert.DoesNotContain("reset query failed", pooler.Log, StringComparison.Ordinal);
-        await pooler.WaitForLogAsync("app is CockroachDB, as its servers say");
+        await pooler.WaitForLogAsync("app appears to be CockroachDB");
         Assert.Equal(1, cluster.Nodes[0].Metrics.NewConnections);
     }
 

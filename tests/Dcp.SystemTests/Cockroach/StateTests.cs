@@ -49,7 +49,7 @@ public sealed class StateTests(PostgresFixture postgres)
 
         Assert.Equal(["fresh"], await one.AskAsync("select fresh()"));
         Assert.Equal([""], await two.AskAsync(Tenant));
-        Assert.DoesNotContain("cannot read", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("could not read", pooler.Log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class StateTests(PostgresFixture postgres)
             Assert.Equal(server, await one.AskAsync("select pg_backend_pid()"));
         }
 
-        Assert.DoesNotContain("refuses", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("rejected", pooler.Log, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -42,11 +42,11 @@ public sealed class DemoTests
         foreach (
             var expected in new[]
             {
-                "\nOne round of each shows no difference for certain",
+                "\nOne round cannot show a statistically significant difference",
                 "\nBy number of clients\n",
                 "\nLatency at a fixed rate",
-                "\nWhere pooling costs",
-                "Control: equal runs differed",
+                "\nPooling overhead",
+                "Identical runs varied",
                 "report.html",
             }
         )
@@ -72,7 +72,7 @@ public sealed class DemoTests
             Path.Combine(demo.Out, "report.html"),
             TestContext.Current.CancellationToken
         );
-        Assert.Contains("24 connections, directly and through dcp", page, StringComparison.Ordinal);
+        Assert.Contains("24 connections, without a pooler and through dcp", page, StringComparison.Ordinal);
         var curve = RunResultFile.Read(RunResultFile.PathFor(demo.Out, "flights.clients.managed.r1"));
         Assert.Equal([2], curve.Levels.Select(level => level.Connections));
         Assert.Equal(9, Directory.GetFiles(demo.Out, "*.run.json").Length);
@@ -101,7 +101,7 @@ public sealed class DemoTests
     public async Task A_signal_when_the_pool_is_being_used_ends_the_pool_too()
     {
         await using var demo = await DemoRun.StartAsync(Small);
-        await demo.WaitForAsync("Comparison, directly: 24 clients");
+        await demo.WaitForAsync("Comparison, direct: 24 clients");
 
         demo.Signal(Signals.Int);
         await demo.WaitForExitAsync();
@@ -130,14 +130,14 @@ public sealed class DemoTests
         var (exitCode, error) = await demo.WaitForExitAsync();
 
         Assert.Equal(3, exitCode);
-        Assert.Contains("There is no program 'cockroach' on the PATH.", error, StringComparison.Ordinal);
+        Assert.Contains("'cockroach' was not found on the PATH.", error, StringComparison.Ordinal);
         await demo.AssertNothingLeftAsync();
     }
 
     [Theory]
     [InlineData(2, "has to be at least 1", "--connections", "0")]
     [InlineData(1, "a URI like postgresql://", "--database", "nonsense")]
-    [InlineData(1, "--binary names a program for --database cockroach", "--binary", "cockroach")]
+    [InlineData(1, "--binary can only be used with --database cockroach", "--binary", "cockroach")]
     [InlineData(
         3,
         "--binary /nonexistent/cockroach: no such file",

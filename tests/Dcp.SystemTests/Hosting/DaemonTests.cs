@@ -134,7 +134,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
 
         var unknown = await RunAsync("serve", "-u", "nobody-of-that-name", await WriteAsync());
         Assert.NotEqual(0, unknown.ExitCode);
-        Assert.Contains("there is no such user of the system", unknown.Error, StringComparison.Ordinal);
+        Assert.Contains("no such operating system user", unknown.Error, StringComparison.Ordinal);
     }
 
     /// <summary>A user who gets to the program may have to have it elsewhere.</summary>

@@ -64,7 +64,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
             DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("unix_socket_mode", "0999")))
         );
 
-        Assert.Contains("there is no such group of the system", group.Message, StringComparison.Ordinal);
+        Assert.Contains("no such operating system group", group.Message, StringComparison.Ordinal);
         Assert.Contains("unix_socket_mode", mode.Message, StringComparison.Ordinal);
     }
 

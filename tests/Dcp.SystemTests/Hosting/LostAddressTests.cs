@@ -24,7 +24,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         foreach (var port in ports)
         {
             Assert.Contains(
-                $"cannot listen on 127.0.0.1:{port}: Address already in use; dcp tries again every second",
+                $"cannot listen on 127.0.0.1:{port}: Address already in use; retrying every second",
                 pooler.Log,
                 StringComparison.Ordinal
             );

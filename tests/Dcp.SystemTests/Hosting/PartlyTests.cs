@@ -35,7 +35,7 @@ public sealed class PartlyTests(PostgresFixture postgres) : IDisposable
                 [
                     $"127.0.0.1:{pooler.Port} is listed twice",
                     $"cannot listen on 192.0.2.77:{pooler.Port}",
-                    "there is no directory /nonexistent",
+                    "directory /nonexistent does not exist",
                     $"{users}:1: warning: the user name has no closing double quote",
                 ]
         )

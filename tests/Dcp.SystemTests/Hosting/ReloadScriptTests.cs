@@ -14,7 +14,7 @@ public sealed class ReloadScriptTests(PostgresFixture postgres)
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "transactoin")));
         var failed = await ReloadAsync(pooler, file);
         Assert.NotEqual(0, failed.ExitCode);
-        Assert.Contains("error: pool_mode = \"transactoin\" is not allowed", failed.Error, StringComparison.Ordinal);
+        Assert.Contains("error: invalid value \"transactoin\" for pool_mode", failed.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("RELOAD", pooler.Log, StringComparison.Ordinal);
 
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "statement")));

@@ -35,8 +35,8 @@ public sealed class UrlTests(PostgresFixture postgres)
     }
 
     [Theory]
-    [InlineData(1, "command line: error: this is not a URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
-    [InlineData(1, "command line: error: this is not a URL", "serve", "host=db password=hunter2")]
+    [InlineData(1, "command line: error: not a PostgreSQL URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
+    [InlineData(1, "command line: error: not a PostgreSQL URL", "serve", "host=db password=hunter2")]
     [InlineData(2, "either a configuration file or a URL", "serve", "dcp.ini", "postgresql://app:hunter2@db/app")]
     public async Task A_mistake_does_not_show_the_password(int code, string expected, params string[] words)
     {

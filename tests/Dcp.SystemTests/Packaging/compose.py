@@ -36,7 +36,7 @@ def check(container, test):
     """A check's own time limit may end on a busy machine, so only an answer counts."""
     def answered():
         result = container.check_health(test)
-        is_late = result.returncode == 2 or "no response" in result.stdout or "no answer within" in result.stderr
+        is_late = result.returncode == 2 or "no response" in result.stdout or "no response within" in result.stderr
         return not is_late and result
     return sandbox.until(answered, lambda: f"{test}\n{container.log}")
 

@@ -67,11 +67,11 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
             await client.ScalarAsync("select 1");
         });
         Assert.Contains(
-            $"no password for user \"{role}\": script ended with status 3",
+            $"no password for user \"{role}\": script exited with status 3",
             error.MessageText,
             StringComparison.Ordinal
         );
-        const string reason = "script ended with status 3: no network for ***";
+        const string reason = "script exited with status 3: no network for ***";
         await pooler.WaitForLogAsync(reason);
         Assert.Contains(
             reason,

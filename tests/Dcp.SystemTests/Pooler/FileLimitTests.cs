@@ -31,7 +31,7 @@ public sealed class FileLimitTests(PostgresFixture postgres)
                 await client.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
             }
 
-            await pooler.WaitForLogAsync($"has stopped: the limit of {openFiles} open files is near");
+            await pooler.WaitForLogAsync($"has stopped: close to the limit of {openFiles} open files");
 
             // Descriptors are kept for the servers that those within need.
             await early.ExecuteAsync("begin");
@@ -39,7 +39,7 @@ public sealed class FileLimitTests(PostgresFixture postgres)
 
             // The console on the Unix socket reports the problem; other clients get an error.
             var socket = $"host={pooler.Directory} port={pooler.Port} user={Users.Admin} dbname=";
-            var problem = $"|the limit of {openFiles} open files is near";
+            var problem = $"|close to the limit of {openFiles} open files";
             var problems = "";
             for (var i = 0; i < 100 && !problems.Contains(problem, StringComparison.Ordinal); i++)
                 problems = (await Tool.PsqlAsync($"{socket}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;

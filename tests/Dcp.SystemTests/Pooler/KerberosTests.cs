@@ -85,7 +85,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
             await AskAsync(pooler, realm, "erin"),
             StringComparison.Ordinal
         );
-        await pooler.WaitForLogAsync("is the service's key in the key table (krb_server_keyfile)");
+        await pooler.WaitForLogAsync("check that the service key is in the keytab (krb_server_keyfile)");
     }
 
     /// <summary>"1", or what psql complains of.</summary>

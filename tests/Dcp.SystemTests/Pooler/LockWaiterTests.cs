@@ -29,7 +29,7 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
         var late = await Tool.PsqlAsync(pooler.Conninfo(database), "select 1");
 
         Assert.Contains("query_wait_timeout", late.Error, StringComparison.Ordinal);
-        const string Told = "clients that hold an advisory lock keep 1, and clients that wait for one keep 2";
+        const string Told = "advisory lock holders occupy 1 and clients waiting for a lock occupy 2";
         Assert.Contains(Told, late.Error, StringComparison.Ordinal);
         await pooler.WaitForLogAsync(Told);
         await holder.ExecuteAsync("select pg_advisory_unlock(42)");

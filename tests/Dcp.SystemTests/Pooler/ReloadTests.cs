@@ -63,7 +63,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         Assert.Equal(one, await moved.ScalarAsync("select current_database()"));
         var gone = await Assert.ThrowsAsync<PostgresException>(() => removed.ScalarAsync("select 1"));
         Assert.Equal("database removed", gone.MessageText);
-        await pooler.WaitForLogAsync("listen_backlog has changed: that needs a restart");
+        await pooler.WaitForLogAsync("listen_backlog has changed, which requires a restart");
     }
 
     [Fact]

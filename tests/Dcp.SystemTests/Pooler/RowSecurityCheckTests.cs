@@ -65,7 +65,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
         "create or replace function dcp_client.name() returns text language sql as "
             + "$$ select convert_from(decode(substr(current_setting('app.user'), 65), 'hex'), 'UTF8') $$",
         "error",
-        "accepts a name with a wrong signature"
+        "accepts a name with an invalid signature"
     )]
     [InlineData(
         "alter table dcp_client.key disable row level security; grant select (inside) on dcp_client.key to POOL",

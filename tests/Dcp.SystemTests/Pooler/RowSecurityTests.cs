@@ -145,7 +145,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             (await Tool.PsqlAsync(pooler.Conninfo("app", "clerk"), Rows)).Error,
             StringComparison.Ordinal
         );
-        await pooler.WaitForLogAsync("database \"app\" requires a login by certificate (identity)");
+        await pooler.WaitForLogAsync("database \"app\" requires certificate authentication (identity)");
     }
 
     private Task<PoolerProcess> StartAsync(params (string, object)[] settings) => StartAsync("", settings);

@@ -100,7 +100,7 @@ public sealed class StrangersTests(PostgresFixture postgres)
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         var (longest, tooLong) = (new string('x', 255), new string('x', 256));
-        const string reason = "names of users and databases have at most 255 characters";
+        const string reason = "user and database names are limited to 255 characters";
 
         foreach (var (database, user) in (ValueTuple<string, string>[])[("app", tooLong), (tooLong, Users.Trust)])
         {

@@ -10,7 +10,7 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
     {
         var said = await AskAsync(postgres.Server, "127.0.0.1", ("server_tls_sslmode", "require"));
 
-        Assert.Matches("error: .*the server has no TLS", said);
+        Assert.Matches("error: .*the server does not support TLS", said);
     }
 
     [Fact]
@@ -26,8 +26,8 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
             }
         );
 
-        Assert.DoesNotMatch("cannot ask|error: ", await WithAsync("localhost", "verify-full", files));
-        Assert.DoesNotMatch("cannot ask|error: ", await WithAsync("127.0.0.1", "require", others));
+        Assert.DoesNotMatch("could not read|error: ", await WithAsync("localhost", "verify-full", files));
+        Assert.DoesNotMatch("could not read|error: ", await WithAsync("127.0.0.1", "require", others));
         Assert.Matches("error: .*: TLS: ", await WithAsync("127.0.0.1", "verify-ca", others));
 
         Task<string> WithAsync(string host, string mode, CertificateFiles trusted) =>

@@ -11,7 +11,7 @@ internal static class Guide
     /// <summary>The first block of that kind that one machine can run.</summary>
     public static string Block(string kind) =>
         Sample
-            .Of("tls.md", s_text[s_text.IndexOf("## Log in by certificate", StringComparison.Ordinal)..])
+            .Of("tls.md", s_text[s_text.IndexOf("## Certificate authentication", StringComparison.Ordinal)..])
             .First(sample => sample.Language == kind && sample.WhyNot is null)
             .Text;
 

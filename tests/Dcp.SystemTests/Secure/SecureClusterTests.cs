@@ -24,17 +24,17 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
     [Theory]
     [InlineData(
         "nofile",
-        "no TLS certificate to show to the database as user \"nofile\": client.nofile.crt: No such file or directory"
+        "no usable TLS client certificate for user \"nofile\": client.nofile.crt: No such file or directory"
     )]
     [InlineData(
         "expired",
-        "no TLS certificate to show to the database as user \"expired\": client.expired.crt: has expired at "
+        "no usable TLS client certificate for user \"expired\": client.expired.crt: expired at "
     )]
-    [InlineData("openkey", "client.openkey.key: the private key has mode 0644; only its owner may write it")]
+    [InlineData("openkey", "client.openkey.key: the private key has mode 0644, which is too permissive")]
     [InlineData("closedkey", "client.closedkey.key: cannot be read: Permission denied")]
-    [InlineData("foreign", "the database refused the TLS certificate of user \"foreign\": unknown ca")]
+    [InlineData("foreign", "the database rejected the TLS certificate of user \"foreign\": unknown ca")]
     [InlineData("other", "certificate authentication failed for user \"other\"")]
-    [InlineData("..alice", "its name cannot be part of a file's name: allowed are letters")]
+    [InlineData("..alice", "the user name is not valid in a file name: allowed characters are up to 63 ASCII letters")]
     public async Task A_broken_certificate_affects_only_its_user(string user, string expected)
     {
         await using var pooler = await DcpProcess.StartAsync(site.Configure());
@@ -61,7 +61,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         {
             var refused = await site.AskAsync(pooler, "foreign", "select 1");
             Assert.Contains(
-                "the database refused the TLS certificate of user \"foreign\": unknown ca",
+                "the database rejected the TLS certificate of user \"foreign\": unknown ca",
                 refused.Error,
                 StringComparison.Ordinal
             );
@@ -78,7 +78,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         await using var pooler = await StartBeforeAsync(database);
 
         Assert.Contains(
-            "the database refused the TLS certificate of user \"bob\": closed without a word",
+            "the database rejected the TLS certificate of user \"bob\": connection closed without a response",
             (await site.AskAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
@@ -170,7 +170,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
     }
 
     [Theory]
-    [InlineData("host", "is not for 127.0.0.3")]
+    [InlineData("host", "does not match host name 127.0.0.3")]
     [InlineData("authority", "is not trusted")]
     public async Task A_database_with_a_wrong_certificate_is_refused_and_the_log_says_why(string wrong, string expected)
     {
@@ -184,7 +184,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         await using var pooler = await DcpProcess.StartAsync(config);
 
         Assert.Contains(
-            "the certificate of the database's host failed verification",
+            "could not verify the certificate of the database host",
             (await site.AskAsync(pooler, "alice", "select 1")).Error,
             StringComparison.Ordinal
         );

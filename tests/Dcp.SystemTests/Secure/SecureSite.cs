@@ -106,7 +106,7 @@ public sealed class SecureSite : IAsyncLifetime
         foreach (var (name, value) in Guide.Section("databases"))
             config.Databases[name] = value
                 .Replace("db1.example", Database, StringComparison.Ordinal)
-                .Replace("26257", $"{Server.Port}", StringComparison.Ordinal);
+                .Replace("5432", $"{Server.Port}", StringComparison.Ordinal);
         foreach (
             var (name, value) in Guide
                 .Section("pgbouncer")

@@ -48,7 +48,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         await direct.ExecuteAsync("select pg_advisory_unlock(1)");
         Assert.Equal("late", await answer);
         await successor.WaitForLogAsync(
-            "takeover from PgBouncer is complete: 4 clients, 2 of which keep the server that they had"
+            "takeover from PgBouncer is complete: 4 clients, 2 of which stay pinned to their server connection"
         );
 
         // Two servers are kept by clients, and the pool has room for two more all the same.

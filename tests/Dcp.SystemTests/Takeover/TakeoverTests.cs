@@ -259,7 +259,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
             Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
         }
 
-        await old.WaitForLogAsync("the process that asked to take over is gone; nothing has changed");
+        await old.WaitForLogAsync("the process that requested the takeover has disconnected; nothing has changed");
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         await using var another = await old.ConnectAsync(database);
         await WaitForPageAsync(web);
@@ -363,7 +363,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         Assert.Equal(0, await old.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select one from mine"));
         await client.CloseAsync();
-        await successor.WaitForLogAsync("its host is not configured any more");
+        await successor.WaitForLogAsync("host removed from the configuration");
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 

@@ -91,7 +91,7 @@ public sealed class VersionTests(PostgresVersions versions)
         Assert.Equal(["7"], await one.AskAsync("select i from t"));
         await one.LeaveAsync();
         Assert.StartsWith("error 42P01", (await other.AskAsync("select i from t"))[0], StringComparison.Ordinal);
-        Assert.DoesNotContain("catalogue", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("catalogs", pooler.Log, StringComparison.Ordinal);
     }
 
     [Theory]

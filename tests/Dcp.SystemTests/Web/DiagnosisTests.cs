@@ -25,13 +25,13 @@ public sealed class DiagnosisTests(PageBrowser browser) : IClassFixture<PageBrow
 
     private static readonly string[] s_expected =
     [
-        @"pool\|small/small\|.*too small with 1 server, and the database has room.* shop has 1 server\. "
-            + @"The top statement is ""select pg_sleep\(\?\)""\. Raise pool_size",
-        $@"lock\|locked/locked\|.*{Job} \(client (\d+)\) holds a lock and is idle in transaction for .*, after "
-            + @"""update locked set t = \?""\. 1 statement waits for it, such as ""delete from locked""\. "
-            + @"1 client waits for a server.* KILL_CLIENT \1 ",
-        @"lock\|migrated/migrated\|.*migration \(process (\d+) in the database\) holds a lock.* pg_terminate_backend\(\1\)",
-        @"lock\|hot/hot\|.*transactions wait for each other's locks.*""update hot set t = \?",
+        @"pool\|small/small\|.*too small with 1 server connection, and the database has spare capacity.* "
+            + @"shop holds 1 connection\. The top statement is ""select pg_sleep\(\?\)""\. Raise pool_size",
+        $@"lock\|locked/locked\|.*{Job} \(client (\d+)\) holds a lock and has been idle in transaction for .*, "
+            + @"after ""update locked set t = \?""\. 1 statement is waiting for it, such as ""delete from locked""\. "
+            + @"1 client is waiting for a server connection.* KILL_CLIENT \1 ",
+        @"lock\|migrated/migrated\|.*migration \(backend PID (\d+)\) holds a lock.* pg_terminate_backend\(\1\)",
+        @"lock\|hot/hot\|.*transactions are waiting for each other's locks.*""update hot set t = \?",
     ];
 
     private readonly CancellationTokenSource _end = new(TimeSpan.FromMinutes(5));

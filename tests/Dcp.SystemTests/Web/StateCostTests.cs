@@ -9,7 +9,7 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
 {
     private const string Function = "\"<img src=x>\"";
     private const string Call = $"select {Function}('select 1')";
-    private const string Reason = "calls <img src=x>, which runs EXECUTE with a text that dcp cannot foresee";
+    private const string Reason = "calls <img src=x>, which runs EXECUTE with SQL that dcp cannot predict";
 
     private readonly int _port = Ports.Free();
 

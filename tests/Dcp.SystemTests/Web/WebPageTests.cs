@@ -182,7 +182,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             )
         );
         Assert.Equal(
-            "not reached",
+            "unreachable",
             await Page.EvaluateExpressionAsync<string>(
                 "document.querySelectorAll('#nodes tbody tr')[1].cells[4].textContent"
             )
@@ -202,7 +202,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await OpenAsync(1280, "light", "ben");
         await WaitAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => "
-                + "item.textContent.startsWith('Target in/gone is DOWN, for ') && item.textContent.includes('L4CON'))"
+                + "item.textContent.startsWith('Target in/gone has been DOWN for ') && item.textContent.includes('L4CON'))"
         );
         Assert.True(
             await Page.EvaluateExpressionAsync<bool>(
@@ -223,12 +223,12 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         Task waiting = second.ExecuteAsync("select 1");
         await WaitAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => item.textContent.includes('1 "
-                + "client waits for a server'))"
+                + "client is waiting for a server'))"
         );
         await first.ExecuteAsync("commit");
         await waiting;
         await WaitAsync(
-            "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waits for "
+            "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
         Assert.Empty(_complaints);
@@ -246,7 +246,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await Page.EvaluateExpressionAsync("document.querySelector('#pools .link').click()");
         await WaitAsync(
             "[...document.querySelectorAll('#clients tbody tr')].map(row => row.cells[1].textContent).join() "
-                + "=== 'idle in transaction,waits for a server'"
+                + "=== 'idle in transaction,waiting for a server'"
         );
         await ShotAsync("clients");
 
@@ -263,7 +263,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
     {
         await OpenAsync(600, "light", "ben");
         await WaitAsync(
-            "document.querySelector('#statements-hint').textContent.startsWith('Those that took most time') && document.querySelector('#statements .empty').checkVisibility()"
+            "document.querySelector('#statements-hint').textContent.startsWith('Top statements by database time') && document.querySelector('#statements .empty').checkVisibility()"
         );
         await ShotAsync("statements-none");
 
@@ -303,9 +303,9 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         Pooler.Signal(Signals.Stop);
         try
         {
-            await WaitAsync("!document.querySelector('#stale').hidden && document.title.startsWith('(no answer)')");
+            await WaitAsync("!document.querySelector('#stale').hidden && document.title.startsWith('(no response)')");
             Assert.Matches(
-                "^dcp does not answer. All that you see here is [0-9]+ s old",
+                "^dcp is not responding. The data on this page is [0-9]+ s old",
                 await Page.EvaluateExpressionAsync<string>("document.querySelector('#stale').textContent")
             );
             await ShotAsync("stale");
@@ -320,7 +320,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         );
         Assert.Equal(0, await Pooler.StopAsync(Signals.Int));
         await WaitAsync(
-            "!document.querySelector('#stale').hidden && document.querySelector('#state').textContent === 'no answer'"
+            "!document.querySelector('#stale').hidden && document.querySelector('#state').textContent === 'no response'"
         );
     }
 
@@ -366,7 +366,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await WaitAsync("document.querySelector('#confirm').open && document.activeElement.id === 'confirm-value'");
         await Page.Keyboard.TypeAsync("300");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync("document.querySelector('#message.bad')?.textContent.includes('a weight is 0 to 256')");
+        await WaitAsync("document.querySelector('#message.bad')?.textContent.includes('the weight must be 0 to 256')");
 
         await Page.EvaluateExpressionAsync(
             "document.querySelector(\"#targets button[aria-label='Weight in/here']\").click()"

@@ -91,7 +91,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
 
         Assert.Equal(3, run.ExitCode);
         Assert.Contains(
-            "2 of 4 runs do not count: gone, round 1: cannot connect to postgresql://u@127.0.0.1:1/d",
+            "2 of 4 runs excluded: gone, round 1: cannot connect to postgresql://u@127.0.0.1:1/d",
             run.Error,
             StringComparison.Ordinal
         );
@@ -129,7 +129,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
 
         Assert.Equal(3, run.ExitCode);
         Assert.Contains(
-            "100 % of pay failed (20: division by zero, SQLSTATE 22012)",
+            "100 % of pay operations failed (20: division by zero, SQLSTATE 22012)",
             run.Error,
             StringComparison.Ordinal
         );

@@ -66,17 +66,17 @@ public sealed class FillTests(PostgresFixture postgres)
         Assert.Equal("5", await connection.ScalarAsync("select count(distinct \"how many\") from \"Order line\""));
 
         Assert.All(await FillAsync(FlightsFixture.UriOf(postgres.Port, database, Users.Admin), "10"), line =>
-            Assert.EndsWith("has rows, and is left as it is", line, StringComparison.Ordinal)
+            Assert.EndsWith("skipped, already has rows", line, StringComparison.Ordinal)
         );
         Assert.Equal("200", await connection.ScalarAsync("select count(*) from people"));
     }
 
     [Theory]
-    [InlineData("10,nobody=5", "", "there is no table 'nobody'")]
-    [InlineData("many", "", "a number, or TABLE=NUMBER")]
+    [InlineData("10,nobody=5", "", "unknown table 'nobody'")]
+    [InlineData("many", "", "list of NUMBER or TABLE=NUMBER")]
     [InlineData("10", "wishes.text", "TABLE.COLUMN=ONE|ANOTHER")]
-    [InlineData("10", "wishes.color=red", "there is no column 'wishes.color'")]
-    [InlineData("10", "", "allows each value once")]
+    [InlineData("10", "wishes.color=red", "unknown column 'wishes.color'")]
+    [InlineData("10", "", "ran out of distinct values for unique column")]
     public async Task Impossible_options_are_refused_and_no_row_is_written(string rows, string value, string expected)
     {
         var database = await postgres.CreateDatabaseAsync();

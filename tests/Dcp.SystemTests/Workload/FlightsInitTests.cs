@@ -55,11 +55,11 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         var oid = await connection.ScalarAsync("select 'flights'::regclass::oid::bigint");
 
-        Assert.Equal(["100 flights are there already: nothing to do"], await FlightsFixture.InitAsync(uri, 100));
+        Assert.Equal(["100 flights are already loaded: nothing to do"], await FlightsFixture.InitAsync(uri, 100));
         Assert.Equal(oid, await connection.ScalarAsync("select 'flights'::regclass::oid::bigint"));
 
         var said = await FlightsFixture.InitAsync(uri, 70);
-        Assert.Equal("dropping the present tables (dcp workload flights: 100 flights, form 2)", said[0]);
+        Assert.Equal("dropping the existing tables (dcp workload flights: 100 flights, form 2)", said[0]);
         Assert.Equal("70", await connection.ScalarAsync("select count(*) from seat_inventory"));
     }
 
@@ -75,7 +75,7 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         );
 
         Assert.Contains(
-            "there is a table planes already that this workload did not make",
+            "table planes already exists and was not created by this workload",
             refused.Message,
             StringComparison.Ordinal
         );

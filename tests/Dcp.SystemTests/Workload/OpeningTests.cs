@@ -58,7 +58,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
         );
 
         Assert.Matches(
-            $"^[0-{Allowed}] of {2 * Allowed} connections are open, no cycle has begun: the 9.5 s for that are over; too many connections for database .*53300",
+            $"^[0-{Allowed}] of {2 * Allowed} connections opened, run not started: timed out after 9.5 s; too many connections for database .*53300",
             failed.Message
         );
     }

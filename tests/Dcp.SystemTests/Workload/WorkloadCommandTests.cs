@@ -109,7 +109,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
         Assert.Equal(
             (1, true),
-            (run.ExitCode, run.Error.StartsWith($"dcp: {file}: arguments are not JSON: ", StringComparison.Ordinal))
+            (run.ExitCode, run.Error.StartsWith($"dcp: {file}: arguments are not valid JSON: ", StringComparison.Ordinal))
         );
     }
 
@@ -204,13 +204,13 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     {
         var init = await DcpAsync("init", "flights", "--uri", flights.Uri, "--flights", $"{FlightsFixture.Flights}");
 
-        Assert.Equal("4,000 flights are there already: nothing to do", init.EnsureSuccess().Lines[0]);
+        Assert.Equal("4,000 flights are already loaded: nothing to do", init.EnsureSuccess().Lines[0]);
     }
 
     [Theory]
-    [InlineData(1, "workload 'nope' is not known; these are: flights", "run", "nope", "--uri", "{uri}")]
+    [InlineData(1, "unknown workload 'nope'; available: flights", "run", "nope", "--uri", "{uri}")]
     [InlineData(1, "the URI has to begin with postgresql://", "run", "flights", "--uri", "localhost")]
-    [InlineData(1, "arguments are not JSON", "run", "flights", "--uri", "{uri}", "--args", "{no")]
+    [InlineData(1, "arguments are not valid JSON", "run", "flights", "--uri", "{uri}", "--args", "{no")]
     [InlineData(
         1,
         "--args is neither a JSON object nor a file",
@@ -223,7 +223,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     )]
     [InlineData(
         1,
-        "argument batch_size: '0' is not allowed; 1 to 10000 is",
+        "argument batch_size: '0' is invalid; expected 1 to 10000",
         "run",
         "flights",
         "--uri",
@@ -233,7 +233,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     )]
     [InlineData(
         1,
-        "argument flights: 'x' is not allowed; 1 to 100000000 is",
+        "argument flights: 'x' is invalid; expected 1 to 100000000",
         "init",
         "flights",
         "--uri",
@@ -241,7 +241,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         "--flights",
         "x"
     )]
-    [InlineData(1, "concurrency: 1 to 100000 are allowed", "run", "flights", "--uri", "{uri}", "-c", "0")]
+    [InlineData(1, "concurrency: must be between 1 and 100000", "run", "flights", "--uri", "{uri}", "-c", "0")]
     [InlineData(
         1,
         "--ramp: 0 to 2592000 seconds are allowed, not -1",
@@ -254,8 +254,8 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     )]
     [InlineData(1, "directory '/proc/none' cannot be made", "run", "flights", "--uri", "{uri}", "--out", "/proc/none")]
     [InlineData(1, "--steps: 'x' is not a number of connections", "run", "flights", "--uri", "{uri}", "--steps", "8,x")]
-    [InlineData(1, "--step-duration is needed", "run", "flights", "--uri", "{uri}", "--steps", "8")]
-    [InlineData(1, "port: 'x' is not allowed", "run", "flights", "--uri", "{uri}", "-p", "x")]
+    [InlineData(1, "requires --step-duration", "run", "flights", "--uri", "{uri}", "--steps", "8")]
+    [InlineData(1, "port: 'x' is invalid", "run", "flights", "--uri", "{uri}", "-p", "x")]
     [InlineData(2, "--uri", "run", "flights")]
     [InlineData(2, "--nope", "run", "flights", "--uri", "{uri}", "--nope")]
     [InlineData(2, "-c", "run", "flights", "--uri", "{uri}", "-c", "many")]
@@ -264,7 +264,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [InlineData(3, "SQLSTATE 3D000", "init", "flights", "--uri", "postgresql://trust_user@127.0.0.1:{port}/nowhere")]
     [InlineData(
         3,
-        "'dcp workload init flights' makes the tables",
+        "run 'dcp workload init flights' to create the tables",
         "run",
         "flights",
         "--uri",
@@ -387,7 +387,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         await run.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(3, run.ExitCode);
-        Assert.Contains("ended with exit code 137", await error, StringComparison.Ordinal);
+        Assert.Contains("exited with code 137", await error, StringComparison.Ordinal);
         Assert.True((await output).Contains("__cycle__", StringComparison.Ordinal), await error);
     }
 

@@ -26,7 +26,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
             StringComparison.Ordinal
         );
         Assert.StartsWith(
-            "dropping the present tables",
+            "dropping the existing tables",
             (await DcpAsync("init", name, "--uri", uri, size, "100", "--fresh")).EnsureSuccess().Lines[0],
             StringComparison.Ordinal
         );

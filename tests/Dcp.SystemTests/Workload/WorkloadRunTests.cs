@@ -251,7 +251,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         );
 
         Assert.Equal(
-            "relation \"flights\" does not exist (SQLSTATE 42P01); 'dcp workload init flights' makes the tables",
+            "relation \"flights\" does not exist (SQLSTATE 42P01); run 'dcp workload init flights' to create the tables",
             failed.Message
         );
     }
@@ -384,7 +384,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             }
         );
 
-        Assert.Matches("^8 connections: [34] of 8 connections are open, no cycle has begun", result.Partial);
+        Assert.Matches("^8 connections: [34] of 8 connections opened, run not started", result.Partial);
         Assert.Equal([2], result.Levels.Select(l => l.Connections));
         Assert.True(result.Operations[0].Count > 0);
     }

@@ -3,9 +3,9 @@ namespace Dcp.Tests.Admin;
 public sealed class AllNodesTests
 {
     [Theory]
-    [InlineData("PAUSE app CLUSTER", "there is no [cluster] in the configuration")]
-    [InlineData("SHOW POOLS CLUSTER", "SHOW cannot be given for all nodes")]
-    [InlineData("SHUTDOWN WAIT_FOR_CLIENTS CLUSTER", "SHUTDOWN cannot be given for all nodes")]
+    [InlineData("PAUSE app CLUSTER", "the configuration has no [cluster] section")]
+    [InlineData("SHOW POOLS CLUSTER", "SHOW does not support CLUSTER")]
+    [InlineData("SHUTDOWN WAIT_FOR_CLIENTS CLUSTER", "SHUTDOWN does not support CLUSTER")]
     public async Task Commands_that_cannot_run_on_all_nodes_return_an_error(string command, string message)
     {
         await using var pooling = await Pooling.StartAsync();

@@ -98,7 +98,7 @@ public sealed class CommandTests
         console.Query("PAUSE app");
 
         Assert.Equal("RESUME", pooling.Connect().Query("RESUME app").Tag);
-        Assert.Equal("resumed before all servers were closed", console.After(s_moment).Error!.Message);
+        Assert.Equal("resumed before all server connections were closed", console.After(s_moment).Error!.Message);
     }
 
     [Theory]
@@ -116,7 +116,7 @@ public sealed class CommandTests
     [InlineData("KILL_CLIENT me", "invalid client pointer supplied")]
     [InlineData("KILL_CLIENT 999999999", "client not found")]
     [InlineData("RECONNECT_CLIENTS nowhere", "no such database: nowhere")]
-    [InlineData("RECONNECT_CLIENTS app soon", "RECONNECT_CLIENTS takes a time such as 90 or 5min, not 'soon'")]
+    [InlineData("RECONNECT_CLIENTS app soon", "RECONNECT_CLIENTS expects a duration such as 90 or 5min, not 'soon'")]
     public async Task Errors_name_the_missing_object(string command, string message)
     {
         await using var pooling = await Pooling.StartAsync();

@@ -52,7 +52,7 @@ public sealed class ConsoleOptionsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("[pgbouncer]\nlisten_port = many\n", "dcp.ini:2: error: listen_port = \"many\" is not allowed")]
+    [InlineData("[pgbouncer]\nlisten_port = many\n", "dcp.ini:2: error: invalid value \"many\" for listen_port")]
     [InlineData("[pgbouncer]\n%include nowhere.ini\n", "nowhere.ini: no such file")]
     public void Errors_in_the_configuration_file_are_reported(string text, string problem)
     {

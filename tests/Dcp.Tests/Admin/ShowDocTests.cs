@@ -15,7 +15,7 @@ public sealed class ShowDocTests
     /// <summary>Columns with which many tables begin; the page explains them with the first one.</summary>
     private static readonly (string, string)[] s_usual =
     [
-        ("database", "entry of [databases]"),
+        ("database", "database entry"),
         ("user", "user that logs in to the database"),
     ];
 

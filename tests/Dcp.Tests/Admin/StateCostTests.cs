@@ -51,9 +51,9 @@ public sealed class StateCostTests
         Pass(pooling, pool, 10_000, 9_000, s_job);
         Pass(pooling, pool, 10_000, 9_000, s_job);
         Assert.Equal(
-            "app/app: session state is expensive: 90 % of transactions cause a question or a cleaning. "
+            "app/app: session state is expensive: 90 % of transactions cause a state query or a reset. "
                 + "The top statement, \"select add_job(?)\", calls add_job, which runs LISTEN. "
-                + "If a function leaves nothing in the session, add it to harmless_functions.",
+                + "If a function leaves no session state, add it to harmless_functions.",
             Assert.Single(problems.All).Text
         );
 

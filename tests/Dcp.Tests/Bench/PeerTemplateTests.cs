@@ -39,7 +39,7 @@ public sealed class PeerTemplateTests : IDisposable
     [Fact]
     public void Without_a_command_it_is_refused() =>
         Assert.Contains(
-            "a line 'command = PROGRAM ARGUMENTS' is missing",
+            "missing line 'command = PROGRAM ARGUMENTS'",
             Assert.Throws<BenchException>(() => Read("port = 5\n")).Message,
             StringComparison.Ordinal
         );

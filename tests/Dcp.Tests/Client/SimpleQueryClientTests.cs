@@ -73,7 +73,7 @@ public sealed class SimpleQueryClientTests
 
         var error = await Assert.ThrowsAsync<SocketException>(() => SimpleQueryClient.ConnectAsync(settings, Token));
 
-        Assert.Equal("there is no such socket", error.Message);
+        Assert.Equal("no such socket", error.Message);
     }
 
     private Task<SimpleQueryClient> LogInAsync() =>

@@ -63,8 +63,8 @@ public sealed class CheckCommandTests
 
         Assert.Equal(0, code);
         Assert.Equal(
-            $"{path}: warning: user \"no such user\": there is no such user of the system\n"
-                + $"{path}: warning: unix_socket_group \"no such group\": there is no such group of the system\n",
+            $"{path}: warning: user \"no such user\": no such operating system user\n"
+                + $"{path}: warning: unix_socket_group \"no such group\": no such operating system group\n",
             error
         );
     }

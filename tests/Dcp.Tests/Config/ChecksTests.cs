@@ -270,11 +270,11 @@ public sealed class ChecksTests
         var other = folder.Write("other.key", Certificates.KeyOf(Certificates.Client));
 
         Assert.Equal(
-            $"t.ini:5: error: TLS setup failed: {other}: the private key does not belong to the certificate in {certificate}",
+            $"t.ini:5: error: TLS setup failed: {other}: the private key does not match the certificate in {certificate}",
             Problem(certificate, other, "")
         );
         Assert.Equal(
-            $"t.ini:5: error: TLS setup failed: {key}: holds no certificate in PEM form",
+            $"t.ini:5: error: TLS setup failed: {key}: contains no certificate in PEM format",
             Problem(key, key, "")
         );
         Assert.Equal(

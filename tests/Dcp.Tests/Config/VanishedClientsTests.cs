@@ -24,11 +24,12 @@ public sealed class VanishedClientsTests
 
         Assert.Equal((0, $"{path}: 0 errors, 0 warnings\n"), (code, output));
         Assert.StartsWith(
-            $"{path}:7: note: a client that vanishes in a transaction keeps its server and its locks for 2 h ",
+            $"{path}:7: note: a client that becomes unreachable in a transaction "
+                + "holds its server connection and locks for 2 h ",
             error,
             StringComparison.Ordinal
         );
-        Assert.Contains("its locks until dcp ends; tcp_keepidle = 60", Run(mute).Error, StringComparison.Ordinal);
+        Assert.Contains("and locks until dcp exits; tcp_keepidle = 60", Run(mute).Error, StringComparison.Ordinal);
         Assert.Empty(Run(heeded).Error);
         Assert.Empty(Run(folder.Write("ended.ini", $"{open}idle_transaction_timeout = 60\n")).Error);
     }

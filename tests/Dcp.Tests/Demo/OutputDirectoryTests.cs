@@ -56,7 +56,7 @@ public sealed class OutputDirectoryTests : IDisposable
 
         var error = Assert.Throws<WorkloadInputException>(() => OutputDirectory.Check(Out));
 
-        Assert.Contains("'thesis.doc' in it is not a demo's", error.Message, StringComparison.Ordinal);
+        Assert.Contains("'thesis.doc' was not created by the demo", error.Message, StringComparison.Ordinal);
         Assert.Equal("precious", File.ReadAllText(Path.Combine(Out, "thesis.doc")));
     }
 
@@ -74,7 +74,7 @@ public sealed class OutputDirectoryTests : IDisposable
     {
         var error = Assert.Throws<WorkloadFailedException>(() => OutputDirectory.Check("/proc/demo"));
 
-        Assert.Equal("--out /proc/demo cannot be written: no directory can be made there", error.Message);
+        Assert.Equal("--out /proc/demo cannot be written: cannot create the directory", error.Message);
     }
 
     [Fact]
@@ -84,6 +84,6 @@ public sealed class OutputDirectoryTests : IDisposable
 
         var error = Assert.Throws<WorkloadInputException>(() => OutputDirectory.Check(Out));
 
-        Assert.Contains("a file of that name is in the way", error.Message, StringComparison.Ordinal);
+        Assert.Contains("exists and is not a directory", error.Message, StringComparison.Ordinal);
     }
 }

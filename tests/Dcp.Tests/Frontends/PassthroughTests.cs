@@ -163,7 +163,7 @@ public sealed class PassthroughTests
         world.AdvanceSeconds(2);
         Assert.True(silent.Ended);
         Assert.Contains(
-            "no server of frontend \"in\" can be reached now",
+            "no server is available for frontend \"in\"",
             Encoding.ASCII.GetString(client.Take(client.Available)),
             StringComparison.Ordinal
         );
@@ -226,7 +226,7 @@ public sealed class PassthroughTests
         world.AdvanceSeconds(2.5);
 
         Assert.Contains(
-            "no connection of frontend \"in\" became free in time (maxconn)",
+            "timed out in the queue of frontend \"in\" (maxconn)",
             Encoding.ASCII.GetString(second.ReadAll()),
             StringComparison.Ordinal
         );

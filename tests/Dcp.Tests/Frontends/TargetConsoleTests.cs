@@ -53,11 +53,11 @@ public sealed class TargetConsoleTests
     [Theory]
     [InlineData("SET TARGET in/c STATE drain", "no such target in in: c")]
     [InlineData("SET TARGET out/a STATE drain", "no such frontend")]
-    [InlineData("SET TARGET in/a STATE gone", "STATE takes ready, drain or maint, not 'gone'")]
-    [InlineData("SET TARGET in/a WEIGHT 257", "WEIGHT takes 0 to 256")]
-    [InlineData("SET TARGET in/a WEIGHT -1", "WEIGHT takes 0 to 256")]
-    [InlineData("SET TARGET in/a COLOUR red", "SET TARGET takes owner/name")]
-    [InlineData("SET TARGET in", "SET TARGET takes owner/name")]
+    [InlineData("SET TARGET in/a STATE gone", "STATE must be ready, drain or maint, not 'gone'")]
+    [InlineData("SET TARGET in/a WEIGHT 257", "WEIGHT must be 0 to 256")]
+    [InlineData("SET TARGET in/a WEIGHT -1", "WEIGHT must be 0 to 256")]
+    [InlineData("SET TARGET in/a COLOUR red", "SET TARGET expects owner/name")]
+    [InlineData("SET TARGET in", "SET TARGET expects owner/name")]
     public async Task A_wrong_SET_TARGET_gets_an_error_and_changes_nothing(string command, string error)
     {
         await using var world = PassWorld.Start(Section);

@@ -12,7 +12,7 @@ public sealed class ListenAddressesTests
     [Fact]
     public void A_socket_without_its_directory_says_so() =>
         Assert.Equal(
-            "there is no directory /nonexistent",
+            "directory /nonexistent does not exist",
             ListenAddresses.WhyNot(new UnixDomainSocketEndPoint("/nonexistent/.s.PGSQL.6432"), s_notAvailable)
         );
 

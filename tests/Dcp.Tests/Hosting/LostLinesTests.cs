@@ -102,7 +102,7 @@ public sealed partial class LostLinesTests : IDisposable
         Assert.Equal(
             [
                 "one",
-                $"cannot open {file}: No such file or directory; the log stays in the old file until that works",
+                $"cannot open {file}: No such file or directory; logging continues in the old file until then",
                 "two",
             ],
             Texts(Path.Combine(old, "dcp.log"))

@@ -90,7 +90,7 @@ public sealed class PidFileTests : IDisposable
     {
         var refused = Assert.Throws<IOException>(() => PidFile.Write("/nonexistent/dcp.pid"));
 
-        Assert.Equal("pidfile /nonexistent/dcp.pid: there is no such directory", refused.Message);
+        Assert.Equal("pidfile /nonexistent/dcp.pid: directory does not exist", refused.Message);
     }
 
     [Fact]

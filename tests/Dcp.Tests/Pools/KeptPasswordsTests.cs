@@ -85,7 +85,7 @@ public sealed class KeptPasswordsTests
         _clock.Advance(80);
         _ = Get();
         await FailAsync();
-        await UntilLoggedAsync("no new password for app/app: print failed: no network");
+        await UntilLoggedAsync("could not refresh the password for app/app: print failed: no network");
         Assert.Equal("old", (await Get()).Password);
         Assert.Equal(0, _started.CurrentCount);
 
@@ -93,7 +93,7 @@ public sealed class KeptPasswordsTests
         Assert.Equal("old", (await Get()).Password);
         await AnswerAsync("new");
         await UntilAsync("new");
-        await UntilLoggedAsync("there is a new password for app/app again");
+        await UntilLoggedAsync("the password for app/app was refreshed");
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class KeptPasswordsTests
             Assert.Equal("print failed", (await login).Problem);
         }
 
-        Assert.Equal(1, _lines.Count("no new password"));
+        Assert.Equal(1, _lines.Count("could not refresh the password"));
     }
 
     [Fact]

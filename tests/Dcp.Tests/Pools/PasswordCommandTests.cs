@@ -19,25 +19,25 @@ public sealed class PasswordCommandTests
         Assert.Equal(new PasswordAnswer(expected), await RunAsync(script));
 
     [Theory]
-    [InlineData("echo 'no credentials' >&2; echo more >&2; exit 3", "sh ended with status 3", ": no credentials")]
-    [InlineData("exit 1", "sh ended with status 1", "")]
+    [InlineData("echo 'no credentials' >&2; echo more >&2; exit 3", "sh exited with status 3", ": no credentials")]
+    [InlineData("exit 1", "sh exited with status 1", "")]
     [InlineData("true", "sh printed nothing", "")]
     [InlineData("echo one; echo two", "sh printed more than one line", "")]
     [InlineData("head -c 70000 /dev/zero | tr '\\0' x", "sh printed more than 65530 bytes", "")]
-    [InlineData("echo hunter2; echo bad hunter2 >&2; exit 1", "sh ended with status 1", ": bad ***")]
+    [InlineData("echo hunter2; echo bad hunter2 >&2; exit 1", "sh exited with status 1", ": bad ***")]
     [InlineData("echo hunter2; echo ok; echo got hunter2 >&2", "sh printed more than one line", ": got ***")]
-    [InlineData("echo pw=hunter2.; echo bad hunter2 >&2; exit 1", "sh ended with status 1", ": bad ***")]
-    [InlineData("echo abc; echo bad abc >&2; exit 1", "sh ended with status 1", ": bad ***")]
+    [InlineData("echo pw=hunter2.; echo bad hunter2 >&2; exit 1", "sh exited with status 1", ": bad ***")]
+    [InlineData("echo abc; echo bad abc >&2; exit 1", "sh exited with status 1", ": bad ***")]
     [InlineData(
         "yes a.b 2>/dev/null | head -n 900 | tr -d '\\n' | tee /dev/stderr; exit 1",
-        "sh ended with status 1",
+        "sh exited with status 1",
         ": ***"
     )]
-    [InlineData("echo bad hvs.CAESIJ7x0aQ9bT2mK4pLw8Zr >&2; exit 1", "sh ended with status 1", ": bad hvs.***")]
+    [InlineData("echo bad hvs.CAESIJ7x0aQ9bT2mK4pLw8Zr >&2; exit 1", "sh exited with status 1", ": bad hvs.***")]
     [InlineData(
         "set -x; password=hunter2; exit 1",
-        "sh ended with status 1",
-        ": its standard error is a shell's trace, which may have passwords"
+        "sh exited with status 1",
+        ": standard error omitted: it is a shell trace, which may contain passwords"
     )]
     public async Task A_failure_is_explained_without_the_password(string script, string problem, string more) =>
         Assert.Equal(new PasswordAnswer(null, problem, problem + more), await RunAsync(script));

@@ -58,7 +58,7 @@ public sealed class UserCertificatesTests : IDisposable
 
         Assert.Null(_certificates.Find("app", s_now));
         Assert.Equal(
-            [$"{_files.PathOf("client.app.crt")}: has expired at 2021-01-01 00:00:00Z"],
+            [$"{_files.PathOf("client.app.crt")}: expired at 2021-01-01 00:00:00Z"],
             _certificates.Load("app", s_now).Problems
         );
         Write("app", Certificates.Client);
@@ -84,7 +84,7 @@ public sealed class UserCertificatesTests : IDisposable
         _files.Write("client.app.key", Certificates.KeyOf(Certificates.Server));
 
         Assert.Contains(
-            "does not belong to the certificate",
+            "does not match the certificate",
             Assert.Single(_certificates.Load("app", s_now).Problems),
             StringComparison.Ordinal
         );
@@ -134,7 +134,7 @@ public sealed class UserCertificatesTests : IDisposable
     [Fact]
     public void A_name_that_is_no_files_name_is_refused_before_any_file_is_touched() =>
         Assert.StartsWith(
-            "its name cannot be part of a file's name",
+            "the user name is not valid in a file name",
             Assert.Single(_certificates.Load("../app", s_now).Problems),
             StringComparison.Ordinal
         );

@@ -20,8 +20,8 @@ public sealed class CurveTests
         Assert.Equal([1, 1], group.Targets.Select(target => curve.Bend(target)!.Value));
         Assert.Equal(
             [
-                "Directly, throughput peaks at 64 clients (800 cycles a second) and falls to 200 with 1,024.",
-                "Through dcp, throughput holds up to 1,024 clients (800 cycles a second).",
+                "Without a pooler, throughput peaks at 64 clients (800 cycles per second) and falls to 200 with 1,024.",
+                "Through dcp, throughput is sustained up to 1,024 clients (800 cycles per second).",
                 "Through dcp, the database did 50 % less work with 4 and 4.0 times as much work with 1,024 clients.",
             ],
             curve.Sentences()
@@ -34,7 +34,7 @@ public sealed class CurveTests
         var group = Assert.Single(RunGroup.Make([.. Rounds("direct", (4, 400)), .. Rounds("managed", (4, 200))]));
 
         Assert.Equal(
-            ["With 4 clients, it is 400 cycles a second directly and 200 through dcp (50 % less)."],
+            ["With 4 clients, throughput was 400 cycles per second without a pooler and 200 through dcp (50 % less)."],
             Curve.Of(group)!.Sentences()
         );
     }
@@ -73,7 +73,7 @@ public sealed class CurveTests
         Assert.Equal([RunKind.Work, RunKind.Clients, RunKind.Rate], groups.Select(group => group.Kind));
         Assert.Equal(1, page.Split("<article>").Length - 1);
         Assert.Contains("<h2>By number of clients</h2>", page, StringComparison.Ordinal);
-        Assert.Contains("<h2>Latency at a fixed rate: 300 cycles a second</h2>", page, StringComparison.Ordinal);
+        Assert.Contains("<h2>Latency at a fixed rate: 300 cycles per second</h2>", page, StringComparison.Ordinal);
     }
 
     private static IEnumerable<RunResult> Rounds(string target, params (int Clients, int PerSecond)[] levels) =>

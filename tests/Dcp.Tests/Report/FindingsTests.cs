@@ -21,12 +21,12 @@ public sealed class FindingsTests
     [Fact]
     public void The_headline_says_throughput_mean_and_tail() =>
         Assert.Equal(
-            "With 512 connections the database did 2.4 times as much work through dcp, and the slowest 1 % "
-                + "waited 3.0 s or longer instead of 7.4 s. "
-                + "Directly it was 81.9 cycles a second, through dcp 200 (95 % interval of the difference: "
-                + "2.3–2.6 times). "
-                + "A cycle took 2,742 ms on average directly and 1,124 ms through dcp (59 % less time), "
-                + "7,403 ms and 3,035 ms at the 99th percentile.",
+            "With 512 connections, the database did 2.4 times as much work through dcp, and the 99th percentile "
+                + "latency was 3.0 s instead of 7.4 s. "
+                + "Throughput was 81.9 cycles per second without a pooler and 200 through dcp "
+                + "(95 % confidence interval of the difference: 2.3–2.6 times). "
+                + "A cycle took 2,742 ms on average without a pooler and 1,124 ms through dcp (59 % less time). "
+                + "The 99th percentiles were 7,403 ms and 3,035 ms.",
             Findings.Headline(Group(Faster))
         );
 
@@ -36,7 +36,8 @@ public sealed class FindingsTests
         var headline = Findings.Headline(Group(Slower));
 
         Assert.Contains(
-            "the database did 29 % less work through dcp, and the slowest 1 % waited 10.4 s or longer instead of 7.4 s",
+            "the database did 29 % less work through dcp, and the 99th percentile latency was 10.4 s "
+                + "instead of 7.4 s",
             headline,
             StringComparison.Ordinal
         );
@@ -50,7 +51,7 @@ public sealed class FindingsTests
         var all = string.Join(' ', Findings.All(group));
 
         Assert.StartsWith(
-            "One round of each shows no difference for certain",
+            "One round cannot show a statistically significant difference",
             Findings.Headline(group),
             StringComparison.Ordinal
         );
@@ -67,7 +68,8 @@ public sealed class FindingsTests
         ]);
 
         Assert.StartsWith(
-            "With 512 connections there is no clear difference between working directly and through dcp.",
+            "With 512 connections, there was no significant difference between the runs without a pooler "
+                + "and through dcp.",
             Findings.Headline(group),
             StringComparison.Ordinal
         );
@@ -83,8 +85,8 @@ public sealed class FindingsTests
         ]);
 
         Assert.Equal(
-            "Through dcp, 512 connections cost 51 % less CPU for the same work and 113 MB of memory instead of "
-                + "206 MB, for the database and the pooler together. Throughput shows no clear difference.",
+            "With 512 connections through dcp, the database and the pooler together used 51 % less CPU for the same "
+                + "work and 113 MB of memory instead of 206 MB. Throughput did not differ significantly.",
             Findings.All(group)[0]
         );
 
@@ -123,19 +125,19 @@ public sealed class FindingsTests
         var all = Findings.All(group);
 
         Assert.Equal(
-            "Errors: through dcp 12,288 failed operations and 0 lost connections; 33.3 % of status failed "
+            "Errors: 12,288 failed operations and 0 lost connections through dcp; 33.3 % of status operations failed "
                 + "(4,096: division by zero, SQLSTATE 22012).",
             all[0]
         );
-        Assert.Contains("are not compared, as too much failed", string.Join(' ', all), StringComparison.Ordinal);
+        Assert.Contains("are not compared, because too many operations failed", string.Join(' ', all), StringComparison.Ordinal);
         Assert.DoesNotContain(" less", string.Join(' ', all), StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_databases_sessions_and_memory_are_one_sentence() =>
         Assert.Contains(
-            "The database held at most 8 sessions instead of 512 and took 206 MB of memory instead of 1,818 "
-                + "MB (the pooler 31 MB).",
+            "The database had at most 8 sessions instead of 512 and used 206 MB of memory instead of 1,818 "
+                + "MB (plus 31 MB for the pooler).",
             Findings.Sentences(Group(SampleRuns.Direct(), SampleRuns.Managed()))
         );
 
@@ -152,8 +154,8 @@ public sealed class FindingsTests
         );
 
         Assert.Contains(
-            "Through dcp, 15 of 15 latencies were worse, most of all the p99 of price: 9,000 ms instead of "
-                + "892 ms (10.1 times as long).",
+            "Through dcp, 15 of 15 latency measurements were worse. The largest increase was in the p99 of price: "
+                + "9,000 ms instead of 892 ms (10.1 times as long).",
             Findings.Sentences(Group([.. runs]))
         );
     }
@@ -161,7 +163,7 @@ public sealed class FindingsTests
     [Fact]
     public void When_nothing_is_worse_it_says_so() =>
         Assert.Contains(
-            "No operation's mean, p95 or p99 was clearly worse through dcp.",
+            "No operation's mean, p95 or p99 latency was significantly worse through dcp.",
             Findings.Sentences(Group(Faster))
         );
 
@@ -175,11 +177,11 @@ public sealed class FindingsTests
         ]);
 
         Assert.StartsWith(
-            "Control: equal runs differed by up to 54 % in cycles a second",
+            "Identical runs varied by up to 54 % in throughput",
             Findings.Control(group),
             StringComparison.Ordinal
         );
-        Assert.Contains("there is no clear difference", Findings.Headline(group), StringComparison.Ordinal);
+        Assert.Contains("there was no significant difference", Findings.Headline(group), StringComparison.Ordinal);
         Assert.Equal(3, group.Baseline.Rounds.Count);
     }
 
@@ -198,9 +200,9 @@ public sealed class FindingsTests
         ]);
 
         Assert.Contains(
-            "Directly, 33.3 % of process failed because other clients had changed the same rows (SQLSTATE "
-                + "40001); through dcp none did, "
-                + "as fewer transactions run at a time. Latencies are not compared: failed transactions have none.",
+            "Without a pooler, 33.3 % of process operations failed because other clients had changed the same rows "
+                + "(SQLSTATE 40001). Through dcp, none did, because fewer transactions run concurrently. "
+                + "Latencies are not compared, because failed transactions are not timed.",
             Findings.All(group)
         );
     }
@@ -218,7 +220,7 @@ public sealed class FindingsTests
         ]);
 
         Assert.Equal(
-            "Directly and through dcp, too few cycles ended to compare them: let the runs last longer.",
+            "Too few cycles completed to compare the runs without a pooler and through dcp. Use longer runs.",
             Findings.Headline(group)
         );
         Assert.DoesNotContain(" less", string.Join(' ', Findings.All(group)), StringComparison.Ordinal);
@@ -227,7 +229,7 @@ public sealed class FindingsTests
     [Fact]
     public void The_start_has_a_figure_of_its_own() =>
         Assert.Contains(
-            "At the start, when all clients begin at once on new sessions, a client's first cycle took up to "
+            "On a cold start, when all clients begin at once on new sessions, the first cycle took up to "
                 + "1,000 ms instead of 5,000 ms (95th percentile; 80 % less time).",
             Findings.Sentences(
                 Group([

@@ -16,10 +16,10 @@ public sealed class LimitsTests
 
         Assert.Equal(
             [
-                "Limited by the processor (directly).",
-                "The load generator was short of CPU: its timers fired late (30.0 ms directly at the 95th "
-                    + "percentile), and its own delays are part of these latencies.",
-                "Other programs used the machine as well: 45 % while working directly.",
+                "Throughput was limited by the CPU (without a pooler).",
+                "The load generator was short of CPU: its timers fired late (30.0 ms without a pooler at the 95th "
+                    + "percentile), and the latencies include these delays.",
+                "Other programs also used the machine: 45 % CPU in the run without a pooler.",
             ],
             Limits.Sentences(Group(run))
         );
@@ -45,13 +45,13 @@ public sealed class LimitsTests
     {
         var run = Sampled((MetricTable.HostCpu, 30), (MetricTable.ActiveSessions, 20), (MetricTable.WaitsLock, 15));
 
-        Assert.Contains("waiting for each other's locks", Limits.Sentences(Group(run))[0], StringComparison.Ordinal);
+        Assert.Contains("lock contention", Limits.Sentences(Group(run))[0], StringComparison.Ordinal);
     }
 
     [Fact]
     public void Without_samples_nothing_is_claimed() =>
         Assert.Equal(
-            ["What limited the runs is not known: the database was not sampled (--sample does that)."],
+            ["The bottleneck is unknown, because the database was not sampled (use --sample)."],
             Limits.Sentences(Group(SampleRuns.Direct() with { Samples = [] }))
         );
 

@@ -36,7 +36,7 @@ public sealed partial class ReportBuilderTests
     {
         var page = ReportBuilder.Build([SampleRuns.Managed(), SampleRuns.Direct()]);
 
-        Assert.Contains("<h1>512 connections, directly and through dcp</h1>", page, StringComparison.Ordinal);
+        Assert.Contains("<h1>512 connections, without a pooler and through dcp</h1>", page, StringComparison.Ordinal);
         Assert.Contains("2,741.80", page, StringComparison.Ordinal);
         Assert.Contains("1,151.56", page, StringComparison.Ordinal);
         Assert.Contains("not compared: one round", page, StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public sealed partial class ReportBuilderTests
         direct = direct with { Samples = [.. direct.Samples.Select(Without)] };
 
         Assert.True(Draws(ReportBuilder.Build([direct]), "kv-latency"));
-        Assert.Contains("mean 0, highest 0", ReportBuilder.Build([direct]), StringComparison.Ordinal);
+        Assert.Contains("mean 0, max 0", ReportBuilder.Build([direct]), StringComparison.Ordinal);
         Assert.False(
             Draws(ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]), "kv-latency")
         );
@@ -84,7 +84,7 @@ public sealed partial class ReportBuilderTests
         var page = ReportBuilder.Build([run]);
 
         Assert.Contains(
-            "<b>WAL sync latency</b> <span class=\"note\">no figures: needs track_wal_io_timing = on",
+            "<b>WAL sync latency</b> <span class=\"note\">no data: needs track_wal_io_timing = on",
             page,
             StringComparison.Ordinal
         );
@@ -103,7 +103,7 @@ public sealed partial class ReportBuilderTests
 
         Assert.All(Eighteen, chart => Assert.True(Draws(page, chart), $"{chart} is not there"));
         Assert.Contains("admission_granter_slots_exhausted_duration_kv", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("nearest on PostgreSQL", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("PostgreSQL equivalent", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed partial class ReportBuilderTests
 
         Assert.Contains("medians of 3 rounds", page, StringComparison.Ordinal);
         Assert.Contains("3,016<span class=\"range\">2,742–3,290</span>", page, StringComparison.Ordinal);
-        Assert.Contains("directly, round 3", page, StringComparison.Ordinal);
+        Assert.Contains("direct, round 3", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed partial class ReportBuilderTests
         );
         Assert.Contains("<h1>JSONB or text</h1>", page, StringComparison.Ordinal);
         Assert.Contains(
-            "Directly, a cycle took 1,152 ms on average with text instead of 2,742 ms with JSONB (not compared: one round).",
+            "Direct: a cycle took 1,152 ms on average with text instead of 2,742 ms with JSONB (not compared: one round).",
             page,
             StringComparison.Ordinal
         );
@@ -184,7 +184,7 @@ public sealed partial class ReportBuilderTests
     {
         var page = ReportBuilder.Build([SampleRuns.Direct()]);
 
-        Assert.Contains("<h1>512 connections directly</h1>", page, StringComparison.Ordinal);
+        Assert.Contains("<h1>512 connections without a pooler</h1>", page, StringComparison.Ordinal);
         Assert.DoesNotContain("Difference", page, StringComparison.Ordinal);
     }
 
@@ -217,7 +217,7 @@ public sealed partial class ReportBuilderTests
         Assert.Contains("did not do the same work", page, StringComparison.Ordinal);
         Assert.Contains("Partial results", page, StringComparison.Ordinal);
         Assert.Contains(
-            "connections 512 against 64; through dcp ended early (interrupted)",
+            "connections 512 vs. 64; through dcp ended early (interrupted)",
             page,
             StringComparison.Ordinal
         );

@@ -31,7 +31,7 @@ public sealed class ReportCommandTests : IDisposable
         Assert.Equal(1, Run(_directory));
         Assert.StartsWith($"dcp: left out: {_directory}/torn.run.json", _error.ToString(), StringComparison.Ordinal);
         Assert.Contains(
-            "<b>Left out:</b>",
+            "<b>Skipped:</b>",
             File.ReadAllText(Path.Combine(_directory, "report.html")),
             StringComparison.Ordinal
         );
@@ -41,7 +41,7 @@ public sealed class ReportCommandTests : IDisposable
     public void A_directory_without_results_is_a_one_line_error_with_exit_code_1()
     {
         Assert.Equal(1, Run(_directory));
-        Assert.Equal($"dcp: {_directory}: no results in it: a run writes NAME.run.json.", _error.ToString().Trim());
+        Assert.Equal($"dcp: {_directory}: no result files (*.run.json) found.", _error.ToString().Trim());
     }
 
     private int Run(string directory) =>

@@ -19,7 +19,7 @@ public sealed class ReportDirectoryTests : IDisposable
         var path = ReportBuilder.Write(_directory);
 
         Assert.Equal(Path.Combine(_directory, "report.html"), path);
-        Assert.Contains("512 connections, directly and through dcp", File.ReadAllText(path), StringComparison.Ordinal);
+        Assert.Contains("512 connections, without a pooler and through dcp", File.ReadAllText(path), StringComparison.Ordinal);
         Assert.Equal(
             ["a.run.json", "b.run.json", .. ReportDirectory.FileNames.Order(StringComparer.Ordinal)],
             Directory.GetFiles(_directory).Select(Path.GetFileName).Order(StringComparer.Ordinal)
@@ -56,7 +56,7 @@ public sealed class ReportDirectoryTests : IDisposable
         var group = summary.RootElement.GetProperty("groups")[0];
         Assert.Equal("flights", group.GetProperty("workload").GetString());
         Assert.StartsWith(
-            "One round of each shows no difference",
+            "One round cannot show a statistically significant difference",
             group.GetProperty("findings")[0].GetString(),
             StringComparison.Ordinal
         );
@@ -69,14 +69,14 @@ public sealed class ReportDirectoryTests : IDisposable
 
     [Fact]
     public void An_empty_directory_is_an_error_that_says_what_is_missing() =>
-        Assert.Contains("no results in it: a run writes NAME.run.json", Fails(), StringComparison.Ordinal);
+        Assert.Contains("no result files (*.run.json) found", Fails(), StringComparison.Ordinal);
 
     [Fact]
     public void A_directory_that_is_not_there_is_an_error()
     {
         var error = Assert.Throws<InvalidDataException>(() => ReportBuilder.Write(Path.Combine(_directory, "none")));
 
-        Assert.Contains("there is no such directory", error.Message, StringComparison.Ordinal);
+        Assert.Contains(": no such directory", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class ReportDirectoryTests : IDisposable
         Write(SampleRuns.Direct(), "a");
         File.WriteAllText(Path.Combine(_directory, "b.run.json"), "{\"schema\":1,");
 
-        Assert.Contains("b.run.json: not the result of a run", Fails(), StringComparison.Ordinal);
+        Assert.Contains("b.run.json: not a valid result file", Fails(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ReportDirectoryTests : IDisposable
         Write(SampleRuns.Direct(), "a");
         Write(SampleRuns.Direct(), "b");
 
-        Assert.Contains("b.run.json: a second run with the name 'flights.direct'", Fails(), StringComparison.Ordinal);
+        Assert.Contains("b.run.json: duplicate run name 'flights.direct'", Fails(), StringComparison.Ordinal);
     }
 
     private string Fails() => Assert.Throws<InvalidDataException>(() => ReportBuilder.Write(_directory)).Message;

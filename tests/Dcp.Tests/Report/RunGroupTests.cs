@@ -12,7 +12,7 @@ public sealed class RunGroupTests
         );
 
         Assert.Equal(["direct", "dcp"], group.Targets.Select(target => target.Name));
-        Assert.Equal(["directly", "through dcp"], group.Targets.Select(target => target.Label));
+        Assert.Equal(["direct", "through dcp"], group.Targets.Select(target => target.Label));
         Assert.Equal([3, 3], group.Targets.Select(target => target.Rounds.Count));
         var mean = group.Baseline.Of("__cycle__", one => one.MeanMs)!.Value;
         Assert.Equal((3016, 2742, 3290), (Math.Round(mean.Median), Math.Round(mean.Low), Math.Round(mean.High)));
@@ -44,7 +44,7 @@ public sealed class RunGroupTests
             ])
         );
 
-        Assert.Equal("directly", group.Baseline.Label);
+        Assert.Equal("direct", group.Baseline.Label);
         Assert.Equal(["t0", "t1", "t2"], group.Targets.Select(target => target.Role));
         Assert.All(group.Others, other =>
             Assert.Equal(0.42, group.Compare(other, "__cycle__", one => one.MeanMs)!.Ratio, 6)
@@ -66,7 +66,7 @@ public sealed class RunGroupTests
         var group = Assert.Single(RunGroup.Make([direct, few]));
 
         Assert.Equal(
-            ["directly, 512 connections", "directly, 64 connections"],
+            ["direct, 512 connections", "direct, 64 connections"],
             group.Targets.Select(target => target.Label).Order()
         );
     }

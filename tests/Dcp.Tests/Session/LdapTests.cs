@@ -43,12 +43,12 @@ public sealed class LdapTests
     }
 
     [Theory]
-    [InlineData("", "there is neither ldapserver nor ldapurl")]
-    [InlineData("ldapserver=h ldapport=x", "ldapport x is no port")]
-    [InlineData("ldapserver=h speed=1", "speed is no option of ldap")]
-    [InlineData("ldapurl=\"ftp://h/\"", "ldapurl begins with neither ldap:// nor ldaps://")]
-    [InlineData("ldapurl=\"ldaps://h/\" ldaptls=1", "ldaps and ldaptls exclude each other")]
-    [InlineData("ldapserver=\"h", "a quote is not closed")]
+    [InlineData("", "either ldapserver or ldapurl is required")]
+    [InlineData("ldapserver=h ldapport=x", "ldapport x is not a valid port")]
+    [InlineData("ldapserver=h speed=1", "speed is not an LDAP option")]
+    [InlineData("ldapurl=\"ftp://h/\"", "ldapurl must begin with ldap:// or ldaps://")]
+    [InlineData("ldapurl=\"ldaps://h/\" ldaptls=1", "ldaps and ldaptls are mutually exclusive")]
+    [InlineData("ldapserver=\"h", "unterminated quoted string")]
     public void Options_that_make_no_sense_are_refused(string text, string expected)
     {
         Assert.Null(LdapOptions.Parse(text, out var wrong));

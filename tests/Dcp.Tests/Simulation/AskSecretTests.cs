@@ -236,7 +236,7 @@ public sealed class AskSecretTests
         await using var world = World.Start($"{Query}auth_type = md5");
         world.Database.Refusal = ErrorFields.Fatal("28000", "role \"keeper\" is not permitted to log in");
 
-        Assert.Equal("passwords cannot be checked now", world.Join("erin").Fatal?.Message);
+        Assert.Equal("authentication is temporarily unavailable", world.Join("erin").Fatal?.Message);
         Assert.True(world.Log.Count("cannot run auth_query: role \"keeper\" is not permitted to log in") > 0);
         world.AssertClean();
     }

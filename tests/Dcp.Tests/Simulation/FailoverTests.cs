@@ -34,7 +34,7 @@ public sealed class FailoverTests
         world.AdvanceSeconds(5);
         world.Use(4);
         Assert.Empty(world.Database.Backends);
-        Assert.Equal(1, world.Log.Count("app/10.0.0.1 says that it is the primary (timeline 1), but 10.0.0.2"));
+        Assert.Equal(1, world.Log.Count("app/10.0.0.1 claims to be the primary (timeline 1), but 10.0.0.2"));
         Assert.Equal([false, true], Members(world).Select(member => member.IsUp));
 
         // It follows the new one, and would be used again if it were promoted.
@@ -118,14 +118,14 @@ public sealed class FailoverTests
         Assert.All(clients, client => Assert.Equal(0, client.Answers));
         var problem = Assert.Single(world.Pooler.Log.Problems.All);
         Assert.Equal((ProblemKind.Hosts, null), (problem.Kind, problem.Until));
-        Assert.StartsWith("app: no host is read-write, 4 clients wait, ", problem.Text, StringComparison.Ordinal);
+        Assert.StartsWith("app: no host is read-write, 4 clients waiting, ", problem.Text, StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count("no host is read-write"));
 
         Promote(other, 2);
         world.AdvanceSeconds(3);
         Assert.All(clients, client => Assert.Equal("in", client.Take().Row));
         Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);
-        Assert.Equal(1, world.Log.Count("clients have a host again"));
+        Assert.Equal(1, world.Log.Count("a host is available again"));
         world.Database.Stall(false);
         SetRole(world.Database, isStandby: true);
         world.AssertClean();

@@ -207,7 +207,7 @@ public sealed class KnownEffectsTests
         world.Run();
 
         Assert.Equal("other", client.Ask("echo other").Row);
-        Assert.Equal(0, world.Log.Count("cannot read the database's catalogue"));
+        Assert.Equal(0, world.Log.Count("could not read the system catalogs"));
         Assert.Equal((0, 2), (Cleanings(world), world.Database.LoginCount));
         world.AssertClean();
     }

@@ -42,7 +42,7 @@ public sealed class LagTests
         client.Query("echo in");
         world.AdvanceSeconds(5);
         Assert.Equal(0, client.Answers);
-        Assert.Equal(1, world.Log.Count("app: every standby is too far behind, 1 client waits"));
+        Assert.Equal(1, world.Log.Count("app: every standby is too far behind, 1 client waiting"));
         standby.Schema.Log = new LogPosition(true, 300, 1);
         world.AdvanceSeconds(1);
         Assert.Equal("in", client.Take().Row);

@@ -170,14 +170,14 @@ public sealed class PeerGroupTests
     }
 
     [Theory]
-    [InlineData("peer_key_file =", "needs peer_key_file")]
-    [InlineData("peer_key_file = /nowhere", "with 64 to 128 hexadecimal digits")]
-    [InlineData("peer_dns_name = dcp:6433", "it takes a host name")]
-    [InlineData("listen_addr =", "needs listen_addr")]
+    [InlineData("peer_key_file =", "requires peer_key_file")]
+    [InlineData("peer_key_file = /nowhere", "containing 64 to 128 hexadecimal digits")]
+    [InlineData("peer_dns_name = dcp:6433", "expected a host name")]
+    [InlineData("listen_addr =", "requires listen_addr")]
     [InlineData("peer_port = 6432", "differs from listen_port")]
     [InlineData("peer_id = 1", "use only one of the two")]
     [InlineData("peer_divide_limit = 1", "no effect without max_host_connections")]
-    [InlineData("peer_divide_limit = 1\npeer_dns_name =", "needs peer_dns_name")]
+    [InlineData("peer_divide_limit = 1\npeer_dns_name =", "requires peer_dns_name")]
     public void A_mistake_in_the_settings_is_reported(string line, string expected)
     {
         using TempFolder folder = new();

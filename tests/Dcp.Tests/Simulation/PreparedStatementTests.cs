@@ -240,7 +240,7 @@ public sealed class PreparedStatementTests
         Send(client, "one too many", $"echo 8{filler}");
         world.Run();
 
-        Assert.Contains("more than 64 MB", client.Fatal!.Message, StringComparison.Ordinal);
+        Assert.Contains("exceed 64 MB", client.Fatal!.Message, StringComparison.Ordinal);
         world.AssertClean();
     }
 

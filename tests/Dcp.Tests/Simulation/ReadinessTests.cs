@@ -63,7 +63,7 @@ public sealed class ReadinessTests
 
         Assert.Equal((4, 4), nodes.Backends);
         Assert.Equal("UP", nodes.StatusOf(1));
-        Assert.Equal(1, nodes.World.Log.Count("server app/10.0.0.2 is READY, as it says itself: L7OK 200 OK"));
+        Assert.Equal(1, nodes.World.Log.Count("server app/10.0.0.2 is READY by its own report: L7OK 200 OK"));
         nodes.World.AssertClean();
     }
 

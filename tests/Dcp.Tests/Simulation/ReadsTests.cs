@@ -422,7 +422,7 @@ public sealed class ReadsTests
     [Theory]
     [InlineData("set dcp.min_position = 'soon'", SqlState.InvalidParameterValue, "16/B374D848")]
     [InlineData("SET SESSION dcp.min_position TO '16/B374D848/1'", SqlState.InvalidParameterValue, "SHOW dcp.position")]
-    [InlineData("set dcp.reads = 'standbys'", SqlState.InvalidParameterValue, "primary or standby")]
+    [InlineData("set dcp.reads = 'standbys'", SqlState.InvalidParameterValue, "primary, standby")]
     [InlineData("set dcp.min_postion = '16/B374D848'", SqlState.UndefinedObject, "dcp.min_position")]
     public async Task A_setting_with_a_mistake_is_refused(string sql, string state, string hint)
     {

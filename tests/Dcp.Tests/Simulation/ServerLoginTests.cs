@@ -66,7 +66,7 @@ public sealed class ServerLoginTests
         world.Run();
 
         Assert.Equal("28P01", client.Fatal?.SqlState);
-        Assert.StartsWith("The database said this to dcp", client.Fatal?.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("The database rejected dcp's password", client.Fatal?.Detail, StringComparison.Ordinal);
         world.AssertClean();
     }
 
@@ -247,7 +247,7 @@ public sealed class ServerLoginTests
         );
         world.Database.Method = LoginMethod.ScramSha256;
         world.AdvanceSeconds(3);
-        Assert.Equal(1, world.Log.Count("L7STS user \"guest\" needs a plain password: set check_password"));
+        Assert.Equal(1, world.Log.Count("L7STS user \"guest\" needs a plain-text password: set check_password"));
         world.AssertClean();
     }
 
@@ -321,7 +321,7 @@ public sealed class ServerLoginTests
 
         Assert.Equal("in", world.Login().Ask("echo in").Row);
         Assert.Equal(2, world.Database.LoginCount);
-        Assert.Equal(1, world.Log.Count("the database says at login: WARNING password ends"));
+        Assert.Equal(1, world.Log.Count("notice from the database at login: WARNING password ends"));
         first.Ask("commit");
         world.AssertClean();
     }

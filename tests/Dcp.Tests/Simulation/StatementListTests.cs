@@ -244,7 +244,7 @@ public sealed class StatementListTests
         client.Ask("echo 1");
         var console = world.Login("alice", "pgbouncer");
         Assert.Equal(
-            "track_statements is off: no statements are listed",
+            "track_statements is off, so no statements are tracked",
             Assert.Single(console.Ask("SHOW STATEMENTS").Notices)
         );
         console.Ask("SET track_statements = 1");

@@ -39,7 +39,7 @@ public sealed class TimeoutTests
 
         Assert.Equal("query_wait_timeout", client.Fatal?.Message);
         Assert.Equal(
-            "The last login of dcp to the database failed: too many connections for role \"alice\"",
+            "The pooler's last login to the database failed: too many connections for role \"alice\"",
             client.Fatal?.Detail
         );
         world.AssertClean();

@@ -10,7 +10,7 @@ public sealed class ConnectErrorTests
     public void A_missing_socket_is_called_that()
     {
         UnixDomainSocketEndPoint socket = new("/run/postgresql/.s.PGSQL.5432");
-        Assert.Equal("there is no such socket", ConnectError.TextOf(SocketError.AddressNotAvailable, socket));
+        Assert.Equal("no such socket", ConnectError.TextOf(SocketError.AddressNotAvailable, socket));
         Assert.Equal("Connection refused", ConnectError.TextOf(SocketError.ConnectionRefused, socket));
         Assert.Equal(
             "Cannot assign requested address",

@@ -53,7 +53,7 @@ public sealed class ResolverTests : IAsyncDisposable
         Assert.Empty(await second);
         Assert.Equal(1, _asked);
         Assert.Single(_lines.Lines, line =>
-            line.Contains("db.example.org does not resolve: no answer from DNS", StringComparison.Ordinal)
+            line.Contains("db.example.org does not resolve: no response from DNS", StringComparison.Ordinal)
         );
         Assert.Equal(1, _log.Problems.NowOf(ProblemKind.Dns));
 

@@ -100,7 +100,7 @@ public sealed class OtlpSpansTests
 
         await exporter.DisposeAsync();
         Assert.Equal((0, 3), (world.Pooler.Host.Spans.Sent, world.Pooler.Host.Spans.Lost));
-        Assert.Equal(1, world.Log.Count("answered 500"));
+        Assert.Equal(1, world.Log.Count("returned 500"));
         world.AssertClean();
     }
 
@@ -153,7 +153,7 @@ public sealed class OtlpSpansTests
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
         await receiver.NextAsync();
-        await UntilAsync(() => world.Log.Count("the next attempt is in 1800 s") == 1);
+        await UntilAsync(() => world.Log.Count("retrying in 1800 s") == 1);
         Assert.Equal(0, world.Pooler.Host.Spans.Lost);
 
         await exporter.DisposeAsync();

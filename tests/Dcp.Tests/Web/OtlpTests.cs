@@ -107,12 +107,12 @@ public sealed class OtlpTests
         for (var i = 0; i < 3; i++)
             await receiver.NextAsync();
         receiver.Status = 200;
-        await WaitForLogAsync(log, "takes metrics again");
+        await WaitForLogAsync(log, "is accepting metrics again");
 
         // ExportMetricsServiceResponse { partial_success { rejected_data_points: 3, error_message: "no" } }
         receiver.Answer = [0x0a, 0x06, 0x08, 0x03, 0x12, 0x02, (byte)'n', (byte)'o'];
-        await WaitForLogAsync(log, "3 of the metrics were not taken: no");
-        Assert.Single(log.Lines, line => line.Contains("answered 503", StringComparison.Ordinal));
+        await WaitForLogAsync(log, "3 of the metrics were rejected: no");
+        Assert.Single(log.Lines, line => line.Contains("returned 503", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class OtlpTests
         await using var pooling = await Pooling.StartAsync(logger: log);
         OtlpExporter exporter = new(pooling.Pooler, new ManualTime());
         exporter.Configure(Config(receiver) with { OtlpInterval = TimeSpan.FromHours(1) });
-        await WaitForLogAsync(log, "otlp: metrics are sent to");
+        await WaitForLogAsync(log, "otlp: sending metrics to");
         await exporter.DisposeAsync();
 
         Assert.NotEmpty((await receiver.NextAsync()).Body);
@@ -152,10 +152,10 @@ public sealed class OtlpTests
     }
 
     [Theory]
-    [InlineData("", "no otlp_endpoint")]
-    [InlineData("otlp_endpoint = collector:4318", "it takes an address that begins with http:// or https://")]
-    [InlineData("otlp_endpoint = http://example.com@localhost", "without user and password")]
-    [InlineData("otlp_endpoint = http://example.com\notlp_interval = 0", "otlp_interval = \"0\" is not allowed")]
+    [InlineData("", "requires otlp_endpoint")]
+    [InlineData("otlp_endpoint = collector:4318", "expected an http:// or https:// URL")]
+    [InlineData("otlp_endpoint = http://example.com@localhost", "without a user name or password")]
+    [InlineData("otlp_endpoint = http://example.com\notlp_interval = 0", "invalid value \"0\" for otlp_interval")]
     [InlineData("otlp_endpoint = http://example.com\nheader a:b = x", "expected name = value")]
     [InlineData("otlp_endpoint = http://example.com\nheader Host = x", "header Host cannot be sent")]
     [InlineData("otlp_endpoint = http://example.com\notlp_intervall = 5", "did you mean")]

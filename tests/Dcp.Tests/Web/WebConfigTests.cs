@@ -26,7 +26,7 @@ public sealed class WebConfigTests
         Assert.Contains(problems, problem =>
             problem
                 .ToString()
-                .Contains("the password of user ben stands in the file as it is", StringComparison.Ordinal)
+                .Contains("the password of user ben is stored in plain text", StringComparison.Ordinal)
         );
         Assert.DoesNotContain(problems, problem => problem.ToString().Contains("two words", StringComparison.Ordinal));
     }
@@ -44,24 +44,24 @@ public sealed class WebConfigTests
 
     [Theory]
     [InlineData("max_connections = 5\n", "[web] has no listen")]
-    [InlineData("listen = *:8404\n", "can be reached from other hosts without a login", "nothing is encrypted")]
-    [InlineData("listen = 0.0.0.0:8404\nuser a = viewer pw\n", "nothing is encrypted")]
-    [InlineData("listen = 10.0.0.1:8404\ninsecure = no-tls\n", "can be reached from other hosts without a login")]
+    [InlineData("listen = *:8404\n", "is reachable from other hosts without authentication", "without TLS")]
+    [InlineData("listen = 0.0.0.0:8404\nuser a = viewer pw\n", "without TLS")]
+    [InlineData("listen = 10.0.0.1:8404\ninsecure = no-tls\n", "is reachable from other hosts without authentication")]
     [InlineData(
         "listen = 127.0.0.1:8404\ninsecure = yes\n",
-        "insecure = \"yes\" is not allowed; it takes a comma-separated list of no-auth, no-tls"
+        "invalid value \"yes\" for insecure; expected a comma-separated list of no-auth, no-tls"
     )]
-    [InlineData("listen = 127.0.0.1:8404\nuser a = admin pw\n", "user a begins with a role, viewer or operator")]
+    [InlineData("listen = 127.0.0.1:8404\nuser a = admin pw\n", "user a must start with a role (viewer or operator)")]
     [InlineData("listen = 127.0.0.1:8404\nuser a = viewer\n", "user a has no password")]
     [InlineData(
         "listen = 127.0.0.1:8404\nuser a = viewer x\nuser a = viewer y\n",
-        "user a was defined before at t.ini:7"
+        "user a is already defined at t.ini:7"
     )]
     [InlineData(
         "listen = 127.0.0.1:8404\nuser a = viewer SCRAM-SHA-256$4096:bad\n",
-        "this SCRAM-SHA-256 secret is damaged"
+        "malformed SCRAM-SHA-256 secret"
     )]
-    [InlineData("listen = 127.0.0.1:8404\ntoken a = viewer short\n", "of 16 characters or more")]
+    [InlineData("listen = 127.0.0.1:8404\ntoken a = viewer short\n", "of at least 16 characters")]
     [InlineData("listen = 127.0.0.1:8404\ntoken a = viewer SHA-256$0123456789\n", "64 hexadecimal digits")]
     [InlineData(
         "listen = 127.0.0.1:8404\ntls_key_file = /x\n",

@@ -38,9 +38,9 @@ public sealed class ComparisonTests
     }
 
     [Theory]
-    [InlineData("targets: NAME=URI is needed", "nonsense")]
-    [InlineData("targets: NAME=URI is needed", "=postgresql://h")]
-    [InlineData("targets: 'a b' cannot name a target", "a b=postgresql://h")]
+    [InlineData("targets: expected a comma-separated list of NAME=URI", "nonsense")]
+    [InlineData("targets: expected a comma-separated list of NAME=URI", "=postgresql://h")]
+    [InlineData("targets: invalid target name 'a b'", "a b=postgresql://h")]
     [InlineData("targets: 'a' is given twice", "a=postgresql://h,a=postgresql://h")]
     public void Invalid_lists_of_targets_are_refused(string complaint, string given) =>
         Assert.StartsWith(
@@ -123,7 +123,7 @@ public sealed class ComparisonTests
             new("dcp", 3, null, "gone")
         );
 
-        Assert.Equal("2 of 6 runs do not count: direct, round 2: interrupted; dcp, round 3: gone", result.Partial);
+        Assert.Equal("2 of 6 runs excluded: direct, round 2: interrupted; dcp, round 3: gone", result.Partial);
         Assert.Equal(new Measured(200, 100, 300), result.Targets[0].Operations[0].MeanMs);
         Assert.Equal(new Measured(30, 20, 40, 85), result.Targets[1].Operations[0].MeanMs with { Change = null });
         Assert.Equal(new Measured(10, 10, 10, 0), result.Targets[1].CyclesPerSecond! with { Change = null });
@@ -158,7 +158,7 @@ public sealed class ComparisonTests
             """;
         Assert.Contains(Mean, text, StringComparison.Ordinal);
         Assert.Equal(4, text.Split("(ms): median").Length - 1);
-        Assert.Matches("│ dcp +│ +10.0 │ no clear difference │", text);
+        Assert.Matches("│ dcp +│ +10.0 │ not significant │", text);
         Assert.All(text.Split('\n'), line => Assert.True(line.Length <= 120, line));
     }
 
@@ -168,7 +168,7 @@ public sealed class ComparisonTests
         var text = ComparisonText.Format(Make(new ComparedRun("direct", 1, null, "no"), Run("dcp", 1, 40)), 120);
 
         Assert.Contains("│ __cycle__   │        - │  40.0 │              │", text, StringComparison.Ordinal);
-        Assert.StartsWith("partial: 1 of 2 runs does not count: direct, round 1: no", text, StringComparison.Ordinal);
+        Assert.StartsWith("partial: 1 of 2 runs excluded: direct, round 1: no", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -228,14 +228,14 @@ public sealed class ComparisonTests
     public static TheoryData<string, Func<RunsAndTargets, RunsAndTargets>> Wrong =>
         new()
         {
-            { "targets: 2 to 20 are allowed", c => c with { Targets = "a=postgresql://h" } },
-            { "rounds: 1 to 1000 are allowed", c => c with { Rounds = 0 } },
+            { "targets: expected 2 to 20", c => c with { Targets = "a=postgresql://h" } },
+            { "rounds: must be between 1 and 1000", c => c with { Rounds = 0 } },
             { "iterations or duration", c => c with { Iterations = null } },
             {
                 "b: the URI's parameter 'x' is not known",
                 c => c with { Targets = "a=postgresql://h,b=postgresql://h?x=1" }
             },
-            { "a: name: '../x.a.r3' cannot name a run", c => c with { Name = "../x" } },
+            { "a: name: invalid run name '../x.a.r3'", c => c with { Name = "../x" } },
         };
 
     [Theory]

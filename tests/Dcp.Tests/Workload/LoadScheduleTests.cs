@@ -29,14 +29,14 @@ public sealed class LoadScheduleTests : IDisposable
     }
 
     [Theory]
-    [InlineData("64, -, 0, 5\n64, -, 0", ":2: '64, -, 0' is no phase; a line has connections, cycles a second")]
-    [InlineData("-1, -, 0, 5", ":1: '-1, -, 0, 5' is no phase")]
-    [InlineData("1, 0, 0, 5", ":1: '1, 0, 0, 5' is no phase")]
-    [InlineData("1, many, 0, 5", ":1: '1, many, 0, 5' is no phase")]
-    [InlineData("1, -, 61, 1", ":1: '1, -, 61, 1' is no phase")]
-    [InlineData("1, -, 0, 0", ":1: '1, -, 0, 0' is no phase")]
-    [InlineData("# nothing", ": 1 to 1000 phases are needed")]
-    [InlineData("0, -, 0, 1", ": 1 to 1000 phases are needed, and one of them with connections")]
+    [InlineData("64, -, 0, 5\n64, -, 0", ":2: invalid phase '64, -, 0'; expected connections, cycles per second")]
+    [InlineData("-1, -, 0, 5", ":1: invalid phase '-1, -, 0, 5'")]
+    [InlineData("1, 0, 0, 5", ":1: invalid phase '1, 0, 0, 5'")]
+    [InlineData("1, many, 0, 5", ":1: invalid phase '1, many, 0, 5'")]
+    [InlineData("1, -, 61, 1", ":1: invalid phase '1, -, 61, 1'")]
+    [InlineData("1, -, 0, 0", ":1: invalid phase '1, -, 0, 0'")]
+    [InlineData("# nothing", ": expected 1 to 1000 phases")]
+    [InlineData("0, -, 0, 1", ": expected 1 to 1000 phases, at least one with connections")]
     public void Invalid_schedules_are_refused_with_their_line(string text, string complaint)
     {
         File.WriteAllText(_file, text);

@@ -93,7 +93,7 @@ public sealed class MetricsEndpointTests
 
         var place = ((IPEndPoint)taken.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
         Assert.Contains(
-            "cannot be listened on",
+            "cannot listen on",
             Assert.Throws<WorkloadInputException>(() => MetricsEndpoint.Listen(place)).Message,
             StringComparison.Ordinal
         );

@@ -73,22 +73,22 @@ public sealed class RunPlanTests
     public static TheoryData<string, Func<RunOptionsChange, RunOptionsChange>> Wrong =>
         new()
         {
-            { "workers: 1 to 256 are allowed", c => c with { Workers = 0 } },
-            { "concurrency: 1 to 100000 are allowed", c => c with { Connections = 0 } },
-            { "iterations: at least 1 is needed", c => c with { Iterations = 0 } },
-            { "duration: more than 0 seconds are needed", c => c with { Duration = 0 } },
-            { "ramp: 0 seconds or more are allowed", c => c with { Ramp = -1 } },
-            { "warmup: 0 seconds or more are allowed", c => c with { WarmUp = -1 } },
-            { "open-limit: more than 0 seconds are needed", c => c with { OpenLimit = 0 } },
-            { "rate: more than 0 and up to 1000000 cycles a second are allowed", c => c with { Rate = 0 } },
+            { "workers: must be between 1 and 256", c => c with { Workers = 0 } },
+            { "concurrency: must be between 1 and 100000", c => c with { Connections = 0 } },
+            { "iterations: must be at least 1", c => c with { Iterations = 0 } },
+            { "duration: must be greater than 0 seconds", c => c with { Duration = 0 } },
+            { "ramp: must not be negative", c => c with { Ramp = -1 } },
+            { "warmup: must not be negative", c => c with { WarmUp = -1 } },
+            { "open-limit: must be greater than 0 seconds", c => c with { OpenLimit = 0 } },
+            { "rate: must be greater than 0 and at most 1000000 cycles per second", c => c with { Rate = 0 } },
             {
-                "steps: up to 100 numbers of connections, each 1 to 100000, are allowed",
+                "steps: expected up to 100 connection counts, each between 1 and 100000",
                 c => c with { Steps = [8, 0], Duration = 1 }
             },
-            { "steps: each level runs for a time", c => c with { Steps = [8] } },
-            { "steps: each level runs for a time", c => c with { Steps = [8], Duration = 1, Iterations = 1 } },
-            { "name: '../x' cannot name a run", c => c with { Name = "../x" } },
-            { "workload 'x' is not known", c => c with { Workload = "x" } },
+            { "steps: requires --step-duration", c => c with { Steps = [8] } },
+            { "steps: requires --step-duration", c => c with { Steps = [8], Duration = 1, Iterations = 1 } },
+            { "name: invalid run name '../x'", c => c with { Name = "../x" } },
+            { "unknown workload 'x'", c => c with { Workload = "x" } },
             { "the URI has to begin with postgresql://", c => c with { Console = "localhost" } },
         };
 

@@ -39,13 +39,13 @@ public sealed class RunResultFileTests : IDisposable
         );
 
     [Theory]
-    [InlineData("", "not the result of a run")]
-    [InlineData("{", "not the result of a run")]
+    [InlineData("", "not a valid result file")]
+    [InlineData("{", "not a valid result file")]
     [InlineData("null", "it has no \"schema\"")]
     [InlineData("[]", "it has no \"schema\"")]
     [InlineData("{}", "it has no \"schema\"")]
-    [InlineData("{\"schema\":2}", "form 2 of a run's result is not known here; form 1 is")]
-    [InlineData("{\"schema\":\"1\"}", "form \"1\" of a run's result is not known here")]
+    [InlineData("{\"schema\":2}", "unsupported result file version 2 (expected 1)")]
+    [InlineData("{\"schema\":\"1\"}", "unsupported result file version \"1\"")]
     [InlineData("{\"schema\":1}", "runName")]
     public void A_file_that_is_something_else_is_refused_by_name(string text, string reason)
     {

@@ -41,7 +41,7 @@ public sealed class RunSummaryTests
             connections opened             260
             connect time (ms)              mean 12.50, p50 11.00, p95 20.00, p99 30.00, max 1,040.25
             wait for a pooled server (ms)  mean 2.50, 1,000 assignments
-            transactions left out          0
+            transactions skipped           0
             retries                        17
             reconnects                     4
             errors                         5
@@ -96,8 +96,8 @@ public sealed class RunSummaryTests
         var run = Run() with { Errors = [new("pay", "57014", 2, "no"), new("status", "57014", 8192, "canceled")] };
 
         Assert.StartsWith(
-            "FAILED: 50 % of status failed (8,192: canceled, SQLSTATE 57014). "
-                + "The figures are those of the rest, and say little.",
+            "FAILED: 50 % of status operations failed (8,192: canceled, SQLSTATE 57014). "
+                + "The results cover only successful operations and are unreliable.",
             RunText.Format(run),
             StringComparison.Ordinal
         );

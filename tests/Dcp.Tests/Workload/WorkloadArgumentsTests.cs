@@ -35,19 +35,19 @@ public sealed class WorkloadArgumentsTests
     }
 
     [Theory]
-    [InlineData("""{"dela": 1}""", "argument 'dela' is not known; these are: delay, txn_pooling")]
-    [InlineData("""{"delay": 1001}""", "argument delay: '1001' is not allowed; 0 to 1000 is")]
-    [InlineData("""{"delay": -1}""", "argument delay: '-1' is not allowed; 0 to 1000 is")]
-    [InlineData("""{"delay": 1.5}""", "argument delay: '1.5' is not allowed; 0 to 1000 is")]
+    [InlineData("""{"dela": 1}""", "unknown argument 'dela'; available: delay, txn_pooling")]
+    [InlineData("""{"delay": 1001}""", "argument delay: '1001' is invalid; expected 0 to 1000")]
+    [InlineData("""{"delay": -1}""", "argument delay: '-1' is invalid; expected 0 to 1000")]
+    [InlineData("""{"delay": 1.5}""", "argument delay: '1.5' is invalid; expected 0 to 1000")]
     [InlineData(
         """{"delay": 99999999999999999999}""",
-        "argument delay: '99999999999999999999' is not allowed; 0 to 1000 is"
+        "argument delay: '99999999999999999999' is invalid; expected 0 to 1000"
     )]
-    [InlineData("""{"txn_pooling": 2}""", "argument txn_pooling: '2' is not allowed; true or false is")]
-    [InlineData("""{"delay": [1]}""", "argument delay: [1] is not a number, text or boolean")]
-    [InlineData("""{"delay": null}""", "argument delay: null is not a number, text or boolean")]
+    [InlineData("""{"txn_pooling": 2}""", "argument txn_pooling: '2' is invalid; expected true or false")]
+    [InlineData("""{"delay": [1]}""", "argument delay: [1] is not a number, string or boolean")]
+    [InlineData("""{"delay": null}""", "argument delay: null is not a number, string or boolean")]
     [InlineData("""{"delay": 1, "delay": 2}""", "argument delay is given twice")]
-    [InlineData("[]", "arguments have to be a JSON object, for instance {\"delay\": 100}")]
+    [InlineData("[]", "arguments must be a JSON object, such as {\"delay\": 100}")]
     public void Invalid_values_are_refused_with_the_allowed_ones(string json, string complaint)
     {
         var refused = Assert.Throws<WorkloadInputException>(() =>
@@ -69,7 +69,7 @@ public sealed class WorkloadArgumentsTests
             WorkloadArguments.Check(known, new Dictionary<string, string>())
         );
 
-        Assert.Equal("argument aid has to be given: which account", refused.Message);
+        Assert.Equal("argument aid is required: which account", refused.Message);
         Assert.Equal(
             "none",
             WorkloadArguments.Check(known, new Dictionary<string, string> { ["aid"] = "1e3" }).Text("name")
@@ -84,7 +84,7 @@ public sealed class WorkloadArgumentsTests
     {
         var refused = Assert.Throws<WorkloadInputException>(() => WorkloadArguments.ReadJson(text));
 
-        Assert.StartsWith("arguments are not JSON: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("arguments are not valid JSON: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class WorkloadArgumentsTests
         var refused = Assert.Throws<WorkloadInputException>(() => WorkloadRegistry.Find("fligths"));
 
         Assert.StartsWith(
-            "workload 'fligths' is not known; these are: flights",
+            "unknown workload 'fligths'; available: flights",
             refused.Message,
             StringComparison.Ordinal
         );

@@ -16,7 +16,7 @@ internal sealed class HoldersShow()
         "pinned = why the client is pinned",
         "server_pid:i = PID of the backend process",
         "blocked_by:i = PID of the blocking process, if dcp has "
-            + "[queried the database](troubleshooting.md#how-dcp-knows)",
+            + "[queried the database](troubleshooting.md#how-dcp-finds-the-cause)",
         "statement = current or last statement, normalized, if dcp has queried it"
     )
 {

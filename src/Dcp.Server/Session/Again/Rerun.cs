@@ -193,10 +193,10 @@ internal sealed class Rerun(ClientSession session)
         switch (_reason)
         {
             case RerunReasons.Ended:
-                return Move(server, "it ended while it rested: the request runs elsewhere");
+                return Move(server, "closed while idle: retrying on another connection");
             case RerunReasons.Drained:
                 server.HasSentShutdown = true;
-                return Move(server, "its node drains: the request runs elsewhere");
+                return Move(server, "node is draining: retrying on another connection");
             case RerunReasons.Refused:
                 return LeaveStandby(server);
         }
@@ -348,7 +348,7 @@ internal sealed class Rerun(ClientSession session)
         if (isWell)
             Serve.RollBack(session);
         else
-            Serve.LeaveServer(session, "standby has not completed a read");
+            Serve.LeaveServer(session, "standby did not complete a read");
         return RelayStep.NeedServer;
     }
 
@@ -433,7 +433,7 @@ internal sealed class Rerun(ClientSession session)
         CountFailure(_reason);
         if (!await Replay.TrySetStatusAsync(server, _status))
         {
-            session.Lease.Break("lost while a transaction ran again", null);
+            session.Lease.Break("lost during a transaction retry", null);
             return RelayStep.Over;
         }
 

@@ -121,7 +121,7 @@ internal static class CancelRequest
         finally
         {
             if (outcome == Outcome.Unsure)
-                server.CloseNeeded ??= "a cancel request for it was never confirmed";
+                server.CloseNeeded ??= "cancel request was never confirmed";
             server.Pool.CancelDone(server);
         }
 
@@ -181,7 +181,7 @@ internal static class CancelRequest
         // CockroachDB closes the connection before it passes the request on. It may still take effect, so no other
         // client may have the server.
         if (server.IsCockroach)
-            server.CloseNeeded ??= "canceled: when that takes effect is not told";
+            server.CloseNeeded ??= "canceled: the request may still take effect";
         return confirmed ? Outcome.Confirmed : Outcome.Unsure;
     }
 

@@ -37,7 +37,7 @@ internal static class AdvisoryLocks
 
         return waiting == 0
             ? null
-            : $"Of the pool's {pool.Snapshot().InUse} servers in use, clients that hold an advisory lock keep "
-                + $"{holding}, and clients that wait for one keep {waiting}.";
+            : $"Of the pool's {pool.Snapshot().InUse} active server connections, advisory lock holders occupy "
+                + $"{holding} and clients waiting for a lock occupy {waiting}.";
     }
 }

@@ -87,7 +87,7 @@ internal static class Listening
                 session.Stop(
                     StopRequest.NotificationsEnded(
                         SqlState.FeatureNotSupported,
-                        "a notification cannot be told in the client's encoding: client_encoding has changed since it began to listen"
+                        "cannot deliver a notification: client_encoding has changed since LISTEN"
                     )
                 );
                 break;
@@ -209,7 +209,7 @@ internal static class Listening
             ? await ServerQuery.RunAsync(server, $"UNLISTEN {mark}")
             : ErrorFields.Fatal(
                 SqlState.ConnectionFailure,
-                "the connection that listens to notifications does not answer"
+                "the shared LISTEN connection is not responding"
             );
         if (error is null && server.IsUsable)
         {

@@ -63,7 +63,7 @@ internal struct SequenceMemory
             return RelayStep.NeedServer;
         }
 
-        session.Lease.Break("sequences could not be forgotten", error);
+        session.Lease.Break("could not discard sequence state", error);
         return RelayStep.Over;
     }
 }

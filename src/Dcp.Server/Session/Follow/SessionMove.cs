@@ -53,12 +53,12 @@ internal sealed record SessionMove(string State, bool IsRestricted)
         }
 
         if (!server.IsUsable)
-            return session.Lease.Break("lost while its client's session was to move", answer.Error);
+            return session.Lease.Break("lost during session migration", answer.Error);
         if (answer.Value is { Length: > 0 } state)
         {
             session.Moving = new SessionMove(state, isRestricted);
             session.Counters.SessionsMoved++;
-            Serve.LeaveServer(session, $"{reason}: its client's session moves");
+            Serve.LeaveServer(session, $"{reason}: migrating the client's session");
             return true;
         }
 
@@ -67,7 +67,7 @@ internal sealed record SessionMove(string State, bool IsRestricted)
         {
             session.UnmovableServer = server;
             session.Counters.SessionsKept++;
-            session.Host.Log.SessionCannotMove(session.LogName, answer.Error?.Message ?? "its session is too large");
+            session.Host.Log.SessionCannotMove(session.LogName, answer.Error?.Message ?? "session is too large");
         }
 
         return true;
@@ -101,7 +101,7 @@ internal sealed record SessionMove(string State, bool IsRestricted)
 
         var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
         if (!isLost || ++session.Lease.Lost >= Lease.MostLost)
-            return session.Lease.Break("a client's session could not be given to it", error);
+            return session.Lease.Break("could not restore a migrated session", error);
         Serve.LeaveServer(session, error?.Message ?? ServerConnection.Crashed);
         return true;
     }

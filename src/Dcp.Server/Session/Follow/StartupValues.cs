@@ -198,7 +198,7 @@ internal sealed class StartupValues
         // The server has them now, which no statement of the client shows.
         session.FollowedState?.Ledger?.Doubt();
         if (error is not null)
-            return session.Lease.Break("startup parameters could not be given again", error);
+            return session.Lease.Break("could not restore startup parameters", error);
         foreach (var (name, _) in _values.Items)
         {
             if (!server.IsReported(name) && (lost[name] ?? answer.Settings.GetValueOrDefault(name)) is { } given)

@@ -374,7 +374,7 @@ internal static class StateQuery
             ErrorFields.Create(
                 "WARNING",
                 SqlState.FeatureNotSupported,
-                $"dropped from the session: {words} (transaction_state = refuse)"
+                $"discarded session state: {words} (transaction_state = refuse)"
             )
         );
         session.Connection.Flush();

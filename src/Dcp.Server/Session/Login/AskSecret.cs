@@ -142,7 +142,7 @@ internal static class AskSecret
                 if (failure.SqlState == SqlState.InvalidCatalogName)
                     return (null, IsNowhere: true);
                 // The client has not logged in yet, so the error says nothing about the database or its host.
-                session.Fail(SqlState.CannotConnectNow, "passwords cannot be checked now");
+                session.Fail(SqlState.CannotConnectNow, "authentication is temporarily unavailable");
                 return default;
             }
 

@@ -108,7 +108,7 @@ internal static class Authenticate
         if (entry.User is null && catalog.Settings.AuthType == AuthType.Any)
             return session.Fail(
                 SqlState.InvalidAuthorization,
-                $"auth_type=any needs a forced user, and database \"{database.Name}\" has none"
+                $"auth_type=any requires a forced user, but database \"{database.Name}\" has none"
             );
         if (!SignedIdentity.Check(session, entry))
             return false;

@@ -42,6 +42,6 @@ internal static class KerberosLogin
         PasswordLogin.RefuseAsync(
             session,
             new LoginFailure("GSSAPI authentication failed", SqlState.InvalidAuthorization) { Reason = reason },
-            "The pooler's log has the reason."
+            "See the pooler's log for details."
         );
 }

@@ -43,7 +43,7 @@ internal sealed class SignedIdentity
             var way = entry.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
             session.Host.Log.LoginFailed(
                 session.LogName,
-                $"database \"{entry.Name}\" requires a login by {way} (identity)"
+                $"database \"{entry.Name}\" requires {way} authentication (identity)"
             );
             return session.Fail(SqlState.InvalidAuthorization, "login rejected");
         }

@@ -104,7 +104,7 @@ internal static class Startup
             StartupError.OldProtocol => (SqlState.FeatureNotSupported, "old V2 protocol not supported"),
             StartupError.UnsupportedProtocol => (
                 SqlState.FeatureNotSupported,
-                "unsupported frontend protocol: dcp speaks 3.0 to 3.2"
+                "unsupported frontend protocol: dcp supports 3.0 to 3.2"
             ),
             StartupError.MissingUser => (
                 SqlState.InvalidAuthorization,
@@ -137,7 +137,7 @@ internal static class Startup
     {
         if (session.Host.Tls.Server is { } tls && session.Connection.PeerUserId is null)
             return await Encrypt.RunAsync(session, tls, direct: true);
-        session.Finish("direct TLS connection request, but clients get no TLS here");
+        session.Finish("direct TLS connection request, but client TLS is disabled");
         return false;
     }
 
@@ -147,7 +147,7 @@ internal static class Startup
         if (parameters.User!.Length > LongestName || parameters.Database!.Length > LongestName)
             return session.Fail(
                 SqlState.InvalidAuthorization,
-                $"names of users and databases have at most {LongestName} characters"
+                $"user and database names are limited to {LongestName} characters"
             );
         var database = VirtualCluster.KnownName(session.Host.Catalog.Config, parameters.Database);
         var entry = entryOf is null || database == DcpConfig.ConsoleDatabase ? database : entryOf(database);

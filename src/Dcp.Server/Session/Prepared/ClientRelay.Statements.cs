@@ -53,7 +53,7 @@ internal partial struct ClientRelay
             if (whole)
                 return Taken.AsAnyOther;
             if (body.Length >= StatementHead.Longest)
-                return Refuse($"name of a statement is longer than {StatementHead.Longest >> 10} kB", out step);
+                return Refuse($"statement name is longer than {StatementHead.Longest >> 10} kB", out step);
             return Taken.Not;
         }
 

@@ -121,7 +121,7 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
         CloseAll(server);
         Forget();
         return await ServerQuery.SyncAsync(server) is not { } error
-            || session.Lease.Break("a client's names could not be taken from it", error);
+            || session.Lease.Break("could not close prepared statements", error);
     }
 
     /// <summary>Forgets all loans, because the server has deallocated everything or is given up.</summary>

@@ -52,7 +52,7 @@ internal static class StatementView
         }
 
         if (error is not null || !server.IsQuiet)
-            return session.Lease.Break("a client's statements could not be shown to it", error);
+            return session.Lease.Break("could not restore prepared statements", error);
         loans.View = StatementViewState.Ready;
         return true;
     }

@@ -41,7 +41,7 @@ internal static class PositionRequest
                 "ERROR",
                 SqlState.ActiveTransaction,
                 $"SHOW {Setting} cannot run inside a transaction block",
-                "What the transaction writes has its position when it is committed."
+                "A transaction's writes have no WAL position until it commits."
             )
             : null;
 

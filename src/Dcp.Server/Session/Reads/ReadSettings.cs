@@ -79,20 +79,20 @@ internal sealed record ReadSettings(ParameterValues? Made, int Session, ulong Le
         {
             Name => null,
             Place when value is "primary" or "standby" => null,
-            Place => Invalid(name, value, "It can be primary or standby."),
+            Place => Invalid(name, value, "Available values: primary, standby."),
             Position when LogPosition.TryParse(value, out _) => null,
             Position => Invalid(
                 name,
                 value,
-                "It is a position in the log such as 16/B374D848. "
-                    + $"SHOW {PositionRequest.Setting} returns it to the client that has written."
+                "The value must be a WAL position such as 16/B374D848. "
+                    + $"SHOW {PositionRequest.Setting} returns it in the session that did the write."
             ),
             _ => ErrorFields.Create(
                 "ERROR",
                 SqlState.UndefinedObject,
                 $"unrecognized configuration parameter \"{name}\"",
                 null,
-                $"dcp knows {Place}, {Name} and {Position}."
+                $"The available parameters are {Place}, {Name} and {Position}."
             ),
         };
     }

@@ -67,9 +67,9 @@ internal static class StandbyGuard
         return ErrorFields.Create(
             "ERROR",
             SqlState.FeatureNotSupported,
-            "this read-only transaction runs on a standby, where advisory locks and cursors WITH HOLD are refused",
-            locks ? "The lock would exclude no client of the primary." : "The client could not write while it is open.",
-            "Try again: the next transaction goes to the primary."
+            "cannot use advisory locks or cursors WITH HOLD in a read-only transaction on a standby",
+            locks ? "The lock would not block clients on the primary." : "An open cursor would prevent writes.",
+            "Retry the transaction. It will run on the primary."
         );
     }
 

@@ -57,7 +57,7 @@ internal sealed class AbandonedServer
     {
         var cancels = server.Pool.Database.Config.CancelsAbandoned && server.Replies.IsBusy;
         if (!isLeaving)
-            server.Pool.Discard(server, isHalf ? "server got half a message" : "server not in sync");
+            server.Pool.Discard(server, isHalf ? "server received a partial message" : "server not in sync");
         else if (!server.Connection!.IsAlive)
             server.Pool.Discard(server, ServerConnection.Crashed);
         // dcp's own time limits and KILL must also free a server that hangs.

@@ -305,7 +305,7 @@ internal sealed class Lease(ClientSession session)
 
         if (need == CleaningNeed.Close)
         {
-            Discard("its session may hold what only its end takes away");
+            Discard("session may have state that cannot be reset");
             return;
         }
 

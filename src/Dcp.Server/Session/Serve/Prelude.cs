@@ -311,7 +311,7 @@ internal sealed class Prelude
         _session.Connection.PutBack(request);
         _session.Gears.Unread();
         _session.Lease.Lost++;
-        Serve.LeaveServer(_session, $"could not be given a client's settings: {error?.Message}");
+        Serve.LeaveServer(_session, $"could not restore client settings: {error?.Message}");
 
         // The cancel request was meant for the client's own request, which no server has begun.
         if (_isCanceled && error?.SqlState == SqlState.QueryCanceled)

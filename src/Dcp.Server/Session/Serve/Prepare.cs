@@ -85,7 +85,7 @@ internal static class Prepare
         {
             error = await ServerQuery.RunAsync(server, server.Channels.ChangeTo(session.Channels));
             if (error is not null)
-                return session.Lease.Break("could not listen to a client's channels", error);
+                return session.Lease.Break("could not listen on a client's channels", error);
             server.Channels = session.Channels;
         }
 
@@ -118,9 +118,9 @@ internal static class Prepare
         }
 
         if (session.Waiter.InLogin || ++session.Lease.Lost >= Lease.MostLost)
-            return session.Lease.Break("session could not be cleaned", error);
+            return session.Lease.Break("session could not be reset", error);
 
-        Serve.LeaveServer(session, $"session could not be cleaned: {error.Message}");
+        Serve.LeaveServer(session, $"session could not be reset: {error.Message}");
         return true;
     }
 

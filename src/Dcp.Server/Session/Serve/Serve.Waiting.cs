@@ -14,7 +14,7 @@ internal static partial class Serve
     /// </summary>
     private static readonly ErrorFields s_overdue = ErrorFields.Error(
         SqlState.QueryCanceled,
-        "queue_timeout: no server became free, and the request was not run"
+        "queue_timeout: no server connection became available, so the request was not run"
     );
 
     /// <summary>The error for a request that is canceled before any server has begun it.</summary>

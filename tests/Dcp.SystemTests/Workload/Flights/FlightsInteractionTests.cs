@@ -79,14 +79,22 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
         "delete from seat_inventory where flight_id in (select flight_id from flights limit 1)"
     )]
     [InlineData(
-        "no row in flight_prices is without a flight",
+        "every row in flight_prices belongs to a flight",
         1,
         "alter table flight_prices drop constraint flight_prices_flight_id_fkey; insert into flight_prices values (gen_random_uuid(), 1)"
     )]
-    [InlineData("every status is on_time, delayed, cancelled", 50, "update flight_status set status = 'ON TIME'")]
-    [InlineData("every phase is SCHEDULED, BOARDING, DEPARTED, ARRIVED", 50, "update flights set phase = 'LANDED'")]
-    [InlineData("seats are 0 to 1,000,000,000", 50, "update seat_inventory set seats_available = -1")]
-    [InlineData("prices are more than 0", 50, "update flight_prices set price_usd = 0")]
+    [InlineData(
+        "every status is one of on_time, delayed, cancelled",
+        50,
+        "update flight_status set status = 'ON TIME'"
+    )]
+    [InlineData(
+        "every phase is one of SCHEDULED, BOARDING, DEPARTED, ARRIVED",
+        50,
+        "update flights set phase = 'LANDED'"
+    )]
+    [InlineData("seat counts are between 0 and 1,000,000,000", 50, "update seat_inventory set seats_available = -1")]
+    [InlineData("prices are greater than 0", 50, "update flight_prices set price_usd = 0")]
     public async Task Verification_counts_and_names_damaged_rows(string claim, int wrong, string damage)
     {
         var (database, uri) = await Prepared.CreateAsync(postgres, "flights", ("flights", "50"));

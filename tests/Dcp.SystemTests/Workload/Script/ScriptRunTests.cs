@@ -294,13 +294,13 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [InlineData("\\set a 1 / (:scale - 1)\nselect :a;", "1: division by zero")]
     [InlineData(
         "select 1;\nselect generate_series(1, 2) as a \\gset\nselect :a;",
-        "2: \\gset needs exactly one row, not 2; \\aset takes any number"
+        "2: \\gset expected one row, got 2; \\aset accepts any number"
     )]
     [InlineData(
         "select 1 as a \\gset\nselect :b;",
-        "2: variable :b is not set; these are: :a, :client_id, :random_seed, :scale"
+        "2: variable :b is not set; available: :a, :client_id, :random_seed, :scale"
     )]
-    [InlineData("\\set a -1\n\\sleep :a\nselect 1;", "2: -1 is no time to sleep")]
+    [InlineData("\\set a -1\n\\sleep :a\nselect 1;", "2: invalid sleep time -1")]
     public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string complaint)
     {
         var script = Write("wrong.sql", text);
@@ -320,20 +320,20 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         );
 
         Assert.EndsWith(
-            "begins a transaction itself, and cannot be run with --no-autocommit, which does so too",
+            "begins its own transaction, so it cannot run with --no-autocommit",
             refused.Message,
             StringComparison.Ordinal
         );
     }
 
     [Theory]
-    [InlineData("a.sql", "select :a;", "run", 1, "argument a has to be given: variable :a of {file}:1")]
+    [InlineData("a.sql", "select :a;", "run", 1, "argument a is required: variable :a at {file}:1")]
     [InlineData(
         "a.sql",
         "select 1;\n\\shell ls",
         "run",
         1,
-        "{file}:2: \\shell is not supported; \\set, \\sleep, \\gset, \\aset, \\if,"
+        "{file}:2: \\shell is not supported; use \\set, \\sleep, \\gset, \\aset, \\if,"
     )]
     [InlineData(
         "a.sql",
@@ -342,7 +342,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         3,
         "a: relation \"missing\" does not exist (SQLSTATE 42P01)\n"
     )]
-    [InlineData("a.sql", "select 1;", "init", 1, "a script makes no tables")]
+    [InlineData("a.sql", "select 1;", "init", 1, "scripts do not create tables")]
     [InlineData("a.sql", "select 1;", "verify", 1, "there is nothing to verify: ")]
     public async Task An_error_is_one_line_and_an_exit_code(
         string name,
@@ -373,7 +373,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         var list = await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", "list", script]);
 
         Assert.Matches(
-            "(?m)^a +\\(needed\\) +any text or number +variable :a of .*a.sql:1$",
+            "(?m)^a +\\(needed\\) +any text or number +variable :a at .*a.sql:1$",
             list.EnsureSuccess().Output
         );
         Assert.Matches("(?m)^scale +1 +1 to 2147483647 ", list.Output);

@@ -194,7 +194,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         await connection.ExecuteAsync("delete from events_jsonb");
 
         Assert.Equal(
-            ["50 events are there already: nothing to do"],
+            ["50 events are already loaded: nothing to do"],
             await Prepared.InitAsync("train-jsonb", uri, ("events", "50"))
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from events_jsonb"));
@@ -208,7 +208,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         );
 
         Assert.Equal(
-            "dropping the present tables (dcp workload train-jsonb: 50 events)",
+            "dropping the existing tables (dcp workload train-jsonb: 50 events)",
             (await Prepared.InitAsync("train-jsonb", uri, ("events", "1200")))[0]
         );
         Assert.Equal(
@@ -232,7 +232,7 @@ public sealed class TrainTests(PostgresFixture postgres)
             Prepared.InitAsync("train-text", uri, ("events", "6"))
         );
         Assert.Contains(
-            "there is a type event_type already with other values",
+            "type event_type already exists with different values",
             refused.Message,
             StringComparison.Ordinal
         );
@@ -257,7 +257,7 @@ public sealed class TrainTests(PostgresFixture postgres)
             )
         );
 
-        Assert.Equal("argument min_batch_size: 200 is more than max_batch_size, 100", refused.Message);
+        Assert.Equal("argument min_batch_size: 200 exceeds max_batch_size (100)", refused.Message);
     }
 
     private static Task<RunResult> RunAsync(

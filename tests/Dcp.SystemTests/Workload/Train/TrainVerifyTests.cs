@@ -13,7 +13,7 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
         "delete from events_text where id in (select id from events_text limit 3)"
     )]
     [InlineData(
-        "no event is more than once in events_text and events_text_archive",
+        "no event appears more than once in events_text and events_text_archive",
         2,
         """
             insert into events_text_archive (id, payload, event_type, authority_id, created_at, train_id)
@@ -21,7 +21,7 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
             """
     )]
     [InlineData(
-        "no event is there that was never added",
+        "every event is recorded in the ledger",
         1,
         """
             with e as (
@@ -48,7 +48,7 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
             """
     )]
     [InlineData(
-        "no status is without an event in events_text",
+        "every status belongs to an event in events_text",
         1,
         """
             alter table events_text_status drop constraint events_text_status_event_id_fkey;
@@ -56,7 +56,7 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
             """
     )]
     [InlineData(
-        "every status is PENDING, PROCESSING, COMPLETE, FAILED",
+        "every status is one of PENDING, PROCESSING, COMPLETE, FAILED",
         1,
         """
             alter table events_text_status drop constraint events_text_status_status_check;
@@ -109,8 +109,8 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
     }
 
     [Theory]
-    [InlineData(1, "workload 'nope' is not known", "nope")]
-    [InlineData(3, "'dcp workload init train-jsonb' makes the tables", "train-jsonb")]
+    [InlineData(1, "unknown workload 'nope'", "nope")]
+    [InlineData(3, "run 'dcp workload init train-jsonb' to create the tables", "train-jsonb")]
     public async Task A_verification_that_cannot_run_is_not_a_violation(int exitCode, string complaint, string name)
     {
         var result = await VerifyAsync(name, FlightsFixture.UriOf(postgres.Port, "postgres"));

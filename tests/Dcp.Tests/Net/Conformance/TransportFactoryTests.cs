@@ -36,7 +36,7 @@ public sealed class TransportFactoryTests
     }
 
     [Theory]
-    [InlineData(1, "forbidden here")]
+    [InlineData(1, "not permitted")]
     [InlineData(38, "no io_uring")]
     [InlineData(22, "too old")]
     [InlineData(12, "memlock")]

@@ -10,7 +10,7 @@ public sealed class TlsAlertTests
     [InlineData("error:0A000412:SSL routines::ssl/tls alert bad certificate", "bad certificate")]
     [InlineData("error:0A00045C:SSL routines::tlsv13 alert certificate required", "certificate required")]
     [InlineData("error:0A000410:SSL routines::sslv3 alert handshake failure", null)]
-    [InlineData("the other end closed without saying so (close_notify)", null)]
+    [InlineData("peer closed the connection without close_notify", null)]
     [InlineData(null, null)]
     public void Alerts_about_our_certificate_are_distinguished(string? problem, string? expected) =>
         Assert.Equal(expected, TlsAlert.OfCertificate(problem));

@@ -83,7 +83,7 @@ public sealed class TlsFilesTests : IDisposable
         var file = _files.Write("readme.crt", "hello");
         AssertProblem(
             file,
-            "no certificate in PEM form",
+            "no certificate in PEM format",
             new TlsFiles { Authorities = file }.LoadClient(TlsCheck.Authority)
         );
     }
@@ -92,7 +92,7 @@ public sealed class TlsFilesTests : IDisposable
     public void A_damaged_certificate_is_called_that()
     {
         var file = _files.Write("bad.crt", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
-        AssertProblem(file, "damaged", new TlsFiles { Authorities = file }.LoadClient(TlsCheck.Authority));
+        AssertProblem(file, "invalid certificate", new TlsFiles { Authorities = file }.LoadClient(TlsCheck.Authority));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class TlsFilesTests : IDisposable
         var key = _files.Write("other.key", Certificates.KeyOf(Certificates.Client));
         AssertProblem(
             key,
-            "does not belong",
+            "does not match",
             new TlsFiles { Certificate = CertificateFile(Certificates.Server), Key = key }.LoadServer(false)
         );
     }
@@ -113,7 +113,7 @@ public sealed class TlsFilesTests : IDisposable
         var key = _files.Write("rsa.key", rsa.ExportPkcs8PrivateKeyPem());
         AssertProblem(
             key,
-            "another kind",
+            "of the wrong type",
             new TlsFiles { Certificate = CertificateFile(Certificates.Server), Key = key }.LoadServer(false)
         );
     }

@@ -51,7 +51,7 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "no certificate was shown")]
+    [InlineData(false, "no certificate was presented")]
     [InlineData(true, "not trusted")]
     public void A_client_without_a_good_certificate_is_refused_and_told(bool shown, string reason)
     {

@@ -68,9 +68,9 @@ public sealed class DiagnosisTests
         var jobs = new Jobs(world, 1).Work(workers: 20, seconds: 30);
         world.AdvanceSeconds(15);
         Assert.Equal(
-            "app/alice: the pool is full with 4 servers. Waiting for a server takes 80 % of the clients' time, 200 ms "
-                + "for each transaction. shop has 4 servers. Raise pool_size if the database has spare cores. "
-                + "SHOW PROBLEMS asks the database.",
+            "app/alice: the pool is full with 4 server connections. Clients spend 80 % of their time waiting for a "
+                + "server connection, 200 ms per transaction. shop holds 4 connections. Raise pool_size if the "
+                + "database has spare cores. Run SHOW PROBLEMS to check its load.",
             Only(world, ProblemKind.Pool)
         );
         Assert.Equal(4, world.Database.LoginCount);
@@ -79,7 +79,7 @@ public sealed class DiagnosisTests
         var watching = world.Pooler.Diagnoses.WatchAsync();
         world.Run();
         await watching;
-        Assert.Contains("dcp cannot ask it: ", Only(world, ProblemKind.Pool), StringComparison.Ordinal);
+        Assert.Contains("dcp cannot query it: ", Only(world, ProblemKind.Pool), StringComparison.Ordinal);
         Assert.Equal((5, 4), (world.Database.LoginCount, world.Database.Backends.Count));
 
         world.AdvanceSeconds(25);
@@ -98,7 +98,7 @@ public sealed class DiagnosisTests
         world.AdvanceSeconds(8);
 
         Assert.StartsWith(
-            "app/alice: max_db_connections = 2 is reached, and this pool has 2 servers.",
+            "app/alice: max_db_connections = 2 has been reached, and this pool has 2 server connections.",
             Only(world, ProblemKind.Pool),
             StringComparison.Ordinal
         );
@@ -119,8 +119,9 @@ public sealed class DiagnosisTests
         world.AdvanceSeconds(10);
 
         Assert.Matches(
-            @"^app/alice: nightly-job \(client (\d+)\) is idle in transaction for [\d.]+ s\. 1 statement has hung "
-                + @"since, perhaps on its locks\. 1 client waits for a server, the first for [\d.]+ s\. KILL_CLIENT \1 ",
+            @"^app/alice: nightly-job \(client (\d+)\) has been idle in transaction for [\d.]+ s\. 1 statement has "
+                + @"been stuck since then, possibly on its locks\. 1 client is waiting for a server connection, "
+                + @"the oldest for [\d.]+ s\. KILL_CLIENT \1 ",
             Only(world, ProblemKind.Transaction)
         );
         job.Ask("commit");
@@ -139,7 +140,7 @@ public sealed class DiagnosisTests
 
         world.AdvanceSeconds(15);
         Assert.Matches(
-            @"^app/alice: client \d+ from \S+ is idle in transaction for 3\d s",
+            @"^app/alice: client \d+ from \S+ has been idle in transaction for 3\d s",
             Only(world, ProblemKind.Transaction)
         );
         world.AssertClean();
@@ -166,7 +167,7 @@ public sealed class DiagnosisTests
         world.AdvanceSeconds(6);
         var text = Only(world, ProblemKind.Pinned);
         Assert.Contains(
-            $"clients keep 2 of 2 servers between transactions. reports keeps 2 {reason}",
+            $"clients are pinned to 2 of 2 server connections. reports holds 2 {reason}",
             text,
             StringComparison.Ordinal
         );
@@ -184,7 +185,7 @@ public sealed class DiagnosisTests
         var problems = Present(world).OrderBy(problem => problem.Kind).ToArray();
         Assert.Equal([ProblemKind.Pool, ProblemKind.Overload], problems.Select(problem => problem.Kind));
         Assert.Matches(
-            @"^app/alice: clients give up: \d{3} requests a second are abandoned after 1 s, and \d\d are answered\. "
+            @"^app/alice: clients are giving up: \d{3} requests per second are abandoned after 1 s, and \d\d complete\. "
                 + "The last one came from shop",
             problems[1].Text
         );
@@ -266,7 +267,7 @@ public sealed class DiagnosisTests
 
         world.Join(database: "gone\u001b[2J");
         var text = Only(world, ProblemKind.Login);
-        Assert.Matches("^clients cannot log in: .*gone.*The last one was .*/alice@", text);
+        Assert.Matches("^clients cannot log in: .*gone.*The most recent was .*/alice@", text);
         Assert.DoesNotContain('\u001b', text);
         world.AssertClean();
     }

@@ -132,7 +132,7 @@ public sealed class BackendLoginTests
         "version up",
         "v",
         "\0\u0003\0\u0002\0\0\0\0",
-        "the server chose a protocol version that was not asked for"
+        "the server chose a protocol version that was not requested"
     )]
     public void Unexpected_messages_end_the_login(string name, string type, string body, string expected)
     {

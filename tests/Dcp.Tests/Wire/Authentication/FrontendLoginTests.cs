@@ -46,7 +46,7 @@ public sealed class FrontendLoginTests
         FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("md5"), Dialogue.Options);
         Dialogue.Play(login, new(ServerCredentials.FromPassword(User, Password)));
 
-        Assert.Contains("md5 hash, which SCRAM cannot use", login.Failure!.Reason, StringComparison.Ordinal);
+        Assert.Contains("MD5 hash, which SCRAM cannot use", login.Failure!.Reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -59,23 +59,23 @@ public sealed class ExpressionTests
         Assert.Equal(expected, Evaluate(text).ToSql());
 
     [Theory]
-    [InlineData("", "the expression '' lacks its end")]
-    [InlineData("1 +", "the expression '1 +' lacks its end")]
-    [InlineData("(1", "the expression '(1' lacks its end")]
+    [InlineData("", "unexpected end of expression ''")]
+    [InlineData("1 +", "unexpected end of expression '1 +'")]
+    [InlineData("(1", "unexpected end of expression '(1'")]
     [InlineData(
         "1 2",
-        "'2' is not allowed in an expression; numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, "
+        "'2' is not allowed in an expression; use numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, "
     )]
-    [InlineData("case when 1 then 2", "the expression 'case when 1 then 2' lacks its end")]
-    [InlineData("case 1 end", "CASE needs a WHEN condition THEN value")]
+    [InlineData("case when 1 then 2", "unexpected end of expression 'case when 1 then 2'")]
+    [InlineData("case 1 end", "CASE requires at least one WHEN condition THEN value")]
     [InlineData("1 is 2", "'2' is not allowed in an expression")]
     [InlineData("'a'", "''a'' is not allowed in an expression")]
     [InlineData(":", "':' is not allowed in an expression")]
     [InlineData("1.2.3", "'1.2.3' is not a number")]
-    [InlineData("9223372036854775808", "9223372036854775808 does not fit a whole number of 64 bits")]
-    [InlineData("debug(1)", "function debug is not known; these are: abs(x), double(x), exp(x), greatest(x, ...)")]
-    [InlineData("random(1)", "function random does not take 1 arguments; random(from, to) is right")]
-    [InlineData("pi(1)", "function pi does not take 1 arguments; pi() is right")]
+    [InlineData("9223372036854775808", "9223372036854775808 is out of range for a 64-bit integer")]
+    [InlineData("debug(1)", "unknown function debug; available: abs(x), double(x), exp(x), greatest(x, ...)")]
+    [InlineData("random(1)", "function random does not take 1 arguments; expected random(from, to)")]
+    [InlineData("pi(1)", "function pi does not take 1 arguments; expected pi()")]
     public void Invalid_expressions_are_refused_with_the_allowed_syntax(string text, string complaint) =>
         Assert.StartsWith(
             complaint,
@@ -87,20 +87,20 @@ public sealed class ExpressionTests
     [InlineData("1 / 0", "division by zero")]
     [InlineData("1 % 0", "division by zero")]
     [InlineData("mod(1, 0)", "division by zero")]
-    [InlineData("9223372036854775807 + 1", "9223372036854775807 + 1 does not fit a whole number of 64 bits")]
-    [InlineData("-9223372036854775808 / -1", "-9223372036854775808 / -1 does not fit a whole number of 64 bits")]
-    [InlineData("int(1e300)", "1E+300 does not fit a whole number of 64 bits")]
+    [InlineData("9223372036854775807 + 1", "9223372036854775807 + 1 is out of range for a 64-bit integer")]
+    [InlineData("-9223372036854775808 / -1", "-9223372036854775808 / -1 is out of range for a 64-bit integer")]
+    [InlineData("int(1e300)", "1E+300 is out of range for a 64-bit integer")]
     [InlineData(":word + 1", "'abc' is not a number")]
     [InlineData("not 5", "'5' is neither true nor false")]
     [InlineData("1 + (1 = 1)", "true is not a number")]
-    [InlineData(":missing", "variable :missing is not set; these are: :n, :nothing, :text, :word, :x")]
-    [InlineData("random(2, 1)", "a random number from 2 to 1 is none")]
-    [InlineData("random_gaussian(1, 2, 1.9)", "random_gaussian needs a parameter of at least 2, not 1.9")]
-    [InlineData("random_exponential(1, 2, 0)", "random_exponential needs a parameter of more than 0, not 0")]
-    [InlineData("random_zipfian(1, 2, 1)", "random_zipfian needs a parameter from 1.001 to 1000, not 1")]
+    [InlineData(":missing", "variable :missing is not set; available: :n, :nothing, :text, :word, :x")]
+    [InlineData("random(2, 1)", "random range 2 to 1 is empty")]
+    [InlineData("random_gaussian(1, 2, 1.9)", "random_gaussian parameter must be at least 2, got 1.9")]
+    [InlineData("random_exponential(1, 2, 0)", "random_exponential parameter must be greater than 0, got 0")]
+    [InlineData("random_zipfian(1, 2, 1)", "random_zipfian parameter must be between 1.001 and 1000, got 1")]
     [InlineData(
         "random(-9223372036854775807, 9223372036854775806)",
-        "a random number from -9223372036854775807 to 9223372036854775806 is of too large a range"
+        "random range -9223372036854775807 to 9223372036854775806 is too large"
     )]
     public void Expressions_without_a_value_are_errors(string text, string complaint) =>
         Assert.StartsWith(

@@ -35,8 +35,8 @@ public sealed class ScriptFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("ISO-8859-1", false, "a.sql:2: the byte 0xFC is no text in UTF-8; save the file as UTF-8")]
-    [InlineData("utf-16", false, "a.sql:2: the byte 0xFC is no text in UTF-8; save the file as UTF-8")]
+    [InlineData("ISO-8859-1", false, "a.sql:2: the byte 0xFC is not valid UTF-8 text; save the file as UTF-8")]
+    [InlineData("utf-16", false, "a.sql:2: the byte 0xFC is not valid UTF-8 text; save the file as UTF-8")]
     [InlineData("utf-8", true, null)]
     [InlineData("utf-16", true, null)]
     [InlineData("utf-16BE", true, null)]
@@ -69,16 +69,16 @@ public sealed class ScriptFileTests : IDisposable
 
         Assert.Equal(["a", "c", "scale", "random_seed", "txn_pooling"], workload.Arguments.Select(a => a.Name));
         Assert.Equal([null, null, "1"], workload.Arguments.Take(3).Select(a => a.Default));
-        Assert.Equal($"variable :c of {file}:2", workload.Arguments[1].Meaning);
+        Assert.Equal($"variable :c at {file}:2", workload.Arguments[1].Meaning);
         var refused = Assert.Throws<WorkloadInputException>(() =>
             WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["a"] = "1" })
         );
-        Assert.Equal($"argument c has to be given: variable :c of {file}:2", refused.Message);
+        Assert.Equal($"argument c is required: variable :c at {file}:2", refused.Message);
         refused = Assert.Throws<WorkloadInputException>(() =>
             WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["client_id"] = "1" })
         );
         Assert.Equal(
-            "argument 'client_id' is not known; these are: a, c, scale, random_seed, txn_pooling",
+            "unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling",
             refused.Message
         );
     }
@@ -102,15 +102,15 @@ public sealed class ScriptFileTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_directory, "other"));
         var other = Write("other/a.sql", "select 1;");
 
-        Assert.Equal($"{a}@x: the weight has to be 0 to 1000000", Refused($"{a}@x"));
-        Assert.Equal($"{a}@-1: the weight has to be 0 to 1000000", Refused($"{a}@-1"));
-        Assert.Equal("at least one script has to have a weight of more than 0", Refused($"{a}@0"));
+        Assert.Equal($"{a}@x: the weight must be between 0 and 1000000", Refused($"{a}@x"));
+        Assert.Equal($"{a}@-1: the weight must be between 0 and 1000000", Refused($"{a}@-1"));
+        Assert.Equal("at least one script must have a weight greater than 0", Refused($"{a}@0"));
         Assert.Equal(
-            $"{other}: the name 'a' is taken already; transactions are called as their files",
+            $"{other}: the name 'a' is already taken; transactions are named after files",
             Refused($"{a},{other}")
         );
         Assert.Equal("none.sql: no such file", Refused("none.sql"));
-        Assert.EndsWith(" by weight, or a directory", Refused("none.txt"), StringComparison.Ordinal);
+        Assert.EndsWith(" (weighted), or a directory", Refused("none.txt"), StringComparison.Ordinal);
     }
 
     private static string Refused(string name) =>

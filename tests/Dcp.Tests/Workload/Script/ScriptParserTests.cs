@@ -77,58 +77,58 @@ public sealed class ScriptParserTests
     }
 
     [Theory]
-    [InlineData("", "t.sql:1: there is no SQL command in this script")]
+    [InlineData("", "t.sql:1: the script contains no SQL command")]
     [InlineData(
         "select 1;\n\\shell ls\n",
-        "t.sql:2: \\shell is not supported; \\set, \\sleep, \\gset, \\aset, \\if, \\elif, \\else, \\endif, \\startpipeline,"
+        "t.sql:2: \\shell is not supported; use \\set, \\sleep, \\gset, \\aset, \\if, \\elif, \\else, \\endif, \\startpipeline,"
     )]
-    [InlineData("select 1;\n\\if 1\nselect 1;", "t.sql:2: the \\if that begins here lacks its \\endif")]
-    [InlineData("select 1;\n\\else", "t.sql:2: \\else stands here without an \\if before it")]
-    [InlineData("\\if 1\n\\else\n\\elif 2\n\\endif", "t.sql:3: \\elif cannot follow the \\else; \\endif can")]
-    [InlineData("\\if\nselect 1;\n\\endif", "t.sql:1: a condition is missing, as in \\if :balance > 0")]
-    [InlineData("\\if 1 +\nselect 1;\n\\endif", "t.sql:1: the expression '1 +' lacks its end")]
-    [InlineData("\\if 1\nselect 1;\n\\endif now", "t.sql:3: nothing may stand behind \\endif")]
+    [InlineData("select 1;\n\\if 1\nselect 1;", "t.sql:2: \\if without a matching \\endif")]
+    [InlineData("select 1;\n\\else", "t.sql:2: \\else without an \\if before it")]
+    [InlineData("\\if 1\n\\else\n\\elif 2\n\\endif", "t.sql:3: \\elif cannot follow \\else; expected \\endif")]
+    [InlineData("\\if\nselect 1;\n\\endif", "t.sql:1: expected a condition, as in \\if :balance > 0")]
+    [InlineData("\\if 1 +\nselect 1;\n\\endif", "t.sql:1: unexpected end of expression '1 +'")]
+    [InlineData("\\if 1\nselect 1;\n\\endif now", "t.sql:3: unexpected argument after \\endif")]
     [InlineData(
         "\\if 1\nbegin;\n\\endif\nend;",
         "t.sql:1: one branch of this \\if leaves a transaction open and another does not"
     )]
-    [InlineData("\\startpipeline\nselect 1;", "t.sql:1: the \\startpipeline that begins here lacks its \\endpipeline")]
+    [InlineData("\\startpipeline\nselect 1;", "t.sql:1: \\startpipeline without a matching \\endpipeline")]
     [InlineData(
         "\\startpipeline\nselect 1 \\gset\n\\endpipeline",
         "t.sql:2: only SQL commands, \\set and \\syncpipeline are allowed"
     )]
-    [InlineData("select 1;\n\\syncpipeline", "t.sql:2: \\syncpipeline stands here without a \\startpipeline before it")]
-    [InlineData("select 1;\n\\endpipeline", "t.sql:2: \\endpipeline stands here without a \\startpipeline before it")]
+    [InlineData("select 1;\n\\syncpipeline", "t.sql:2: \\syncpipeline without a \\startpipeline before it")]
+    [InlineData("select 1;\n\\endpipeline", "t.sql:2: \\endpipeline without a \\startpipeline before it")]
     [InlineData("\n\n\\shell ls\n", "t.sql:3: \\shell is not supported")]
-    [InlineData("\\gset x\n", "t.sql:1: \\gset has to stand behind a SQL command, instead of its ;")]
+    [InlineData("\\gset x\n", "t.sql:1: \\gset must follow a SQL command, in place of its semicolon")]
     [InlineData(
         "select 1\n\\set a 1\n",
-        "t.sql:2: \\set stands in a SQL command, which began in line 1 and lacks its ;"
+        "t.sql:2: \\set is inside the SQL command that began on line 1; end that command with a semicolon"
     )]
-    [InlineData("select 1 \\\n\n", "t.sql:1: \\ stands in a SQL command")]
+    [InlineData("select 1 \\\n\n", "t.sql:1: \\ is inside the SQL command")]
     [InlineData("\\\n\n", "t.sql:1: \\ is not supported")]
     [InlineData("select 1 \\; select 2;", "t.sql:1: \\; is not allowed")]
-    [InlineData("select 1 \\gset a b\n", "t.sql:1: \\gset a b is not allowed; \\gset and \\gset prefix are")]
+    [InlineData("select 1 \\gset a b\n", "t.sql:1: \\gset a b is not allowed; expected \\gset or \\gset prefix")]
     [InlineData("\\set a\nselect 1;", "t.sql:1: \\set needs a name and an expression")]
     [InlineData(
         "\\set 1a 1\nselect 1;",
-        "t.sql:1: '1a' cannot name a variable; letters, digits and _ can, the first no digit"
+        "t.sql:1: invalid variable name '1a'; use letters, digits and _, and do not start with a digit"
     )]
     [InlineData("select 1;\n\\set a 1 +* 2\n", "t.sql:2: '* 2' is not allowed in an expression")]
     [InlineData("\\sleep\nselect 1;", "t.sql:1: \\sleep needs a number or a :variable")]
-    [InlineData("\\sleep 5 minutes\nselect 1;", "t.sql:1: 'minutes' is no unit of time; us, ms and s are")]
-    [InlineData("\\sleep -5\nselect 1;", "t.sql:1: '-5' is no time to sleep")]
-    [InlineData("select $1;", "t.sql:1: $1 is not allowed in a script; a :variable is")]
-    [InlineData("copy t from stdin;", "t.sql:1: COPY is not allowed in a script; INSERT is")]
-    [InlineData("select 'a;\n", "t.sql:1: the quote ' lacks its end")]
-    [InlineData("select 1;\nselect $q$ a;\n", "t.sql:2: the quote $q$ lacks its end")]
-    [InlineData("/* a", "t.sql:1: the comment /* lacks its end")]
+    [InlineData("\\sleep 5 minutes\nselect 1;", "t.sql:1: invalid time unit 'minutes'; expected us, ms or s")]
+    [InlineData("\\sleep -5\nselect 1;", "t.sql:1: invalid sleep time '-5'")]
+    [InlineData("select $1;", "t.sql:1: $1 is not allowed in a script; use a :variable")]
+    [InlineData("copy t from stdin;", "t.sql:1: COPY is not allowed in a script; use INSERT")]
+    [InlineData("select 'a;\n", "t.sql:1: unterminated quote '")]
+    [InlineData("select 1;\nselect $q$ a;\n", "t.sql:2: unterminated quote $q$")]
+    [InlineData("/* a", "t.sql:1: unterminated /* comment")]
     [InlineData(
         "select 1;\nbegin;\nselect 2;",
-        "t.sql:2: the transaction that begins here does not end in this script"
+        "t.sql:2: the transaction that begins here is still open at the end of the script"
     )]
-    [InlineData("begin;\nbegin;\nend;", "t.sql:2: the transaction that was begun in line 1 has not ended yet")]
-    [InlineData("select 1;\ncommit;", "t.sql:2: no transaction was begun that could end here")]
+    [InlineData("begin;\nbegin;\nend;", "t.sql:2: the transaction that began on line 1 is still open")]
+    [InlineData("select 1;\ncommit;", "t.sql:2: there is no transaction in progress to end here")]
     [InlineData("begin;\ncommit and chain;\n", "t.sql:2: AND CHAIN is not allowed")]
     public void Unsupported_commands_are_refused_with_their_line(string text, string complaint) =>
         Assert.StartsWith(

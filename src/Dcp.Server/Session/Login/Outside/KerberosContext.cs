@@ -28,7 +28,7 @@ internal sealed partial class KerberosContext : IDisposable
     /// <param name="keyFile">Holds the service's key; empty: where the system has it.</param>
     internal static KerberosContext? Open(string keyFile, out string problem)
     {
-        problem = $"gss: this host has no {Library}; install Debian's package libgssapi-krb5-2, or krb5-libs";
+        problem = $"gss: could not load {Library}; install libgssapi-krb5-2 (Debian) or krb5-libs";
         if (!NativeLibrary.TryLoad(Library, out _))
             return null;
         problem = "";
@@ -48,10 +48,10 @@ internal sealed partial class KerberosContext : IDisposable
         if (status == NegotiateAuthenticationStatusCode.ContinueNeeded)
             return null;
         if (status != NegotiateAuthenticationStatusCode.Completed)
-            return $"gss: the client's ticket is not accepted ({status}): is the service's key in the key table "
-                + "(krb_server_keyfile) and readable, and do the clocks agree?";
+            return $"gss: the client's ticket was rejected ({status}): check that the service key is in the keytab "
+                + "(krb_server_keyfile), that the file is readable, and that the clocks are in sync";
         Principal = _negotiation.RemoteIdentity.Name;
-        return string.IsNullOrEmpty(Principal) ? "gss: the client has no name" : null;
+        return string.IsNullOrEmpty(Principal) ? "gss: the client has no principal name" : null;
     }
 
     public void Dispose() => _negotiation.Dispose();

@@ -24,7 +24,7 @@ internal static class Ldap
         if (LdapOptions.Parse(text, out var wrong) is not { } options)
             return $"ldap: {wrong}";
         var each = limit > TimeSpan.Zero ? limit / options.Servers.Count : Timeout.InfiniteTimeSpan;
-        var reason = "ldap: no server answers";
+        var reason = "ldap: no server responded";
         foreach (var server in options.Servers)
         {
             using CancellationTokenSource late = new(each, clock);
@@ -46,7 +46,7 @@ internal static class Ldap
             }
             catch (OperationCanceledException)
             {
-                reason = $"ldap: {server} did not answer in time";
+                reason = $"ldap: {server} did not respond in time";
             }
         }
 
@@ -73,7 +73,7 @@ internal static class Ldap
             switch (await connection.SearchAsync(options, filter, cancellation))
             {
                 case null:
-                    return "ldap: the search filter is not understood";
+                    return "ldap: invalid search filter";
                 case [var found]:
                     name = found;
                     break;

@@ -87,7 +87,7 @@ internal sealed class LdapConnection : IAsyncDisposable
     }
 
     /// <summary>The names of entries that match a filter, at most two. Null if the filter is invalid.</summary>
-    /// <exception cref="IOException">The server refused to search.</exception>
+    /// <exception cref="IOException">The server rejected the search.</exception>
     internal async Task<List<string>?> SearchAsync(LdapOptions options, string filter, CancellationToken cancellation)
     {
         var understood = false;
@@ -122,14 +122,14 @@ internal sealed class LdapConnection : IAsyncDisposable
             {
                 names.Add(Encoding.UTF8.GetString(answer.ReadSequence(s_entry).ReadOctetString()));
                 if (names.Count > MostEntries)
-                    throw new IOException("the directory server sends more entries than were asked for");
+                    throw new IOException("the directory server returned more entries than requested");
             }
             else
             {
                 var result = ResultOf(answer, s_searchDone);
                 return result is LdapResult.Success or LdapResult.SizeLimitExceeded
                     ? names
-                    : throw new IOException($"the directory server refused to search: result {(int)result}");
+                    : throw new IOException($"the directory server rejected the search: result {(int)result}");
             }
         }
     }
@@ -188,7 +188,7 @@ internal sealed class LdapConnection : IAsyncDisposable
             if (envelope.TryReadInt32(out var id) && id == _lastId)
                 return envelope;
             if (id == 0)
-                throw new IOException("the directory server ends the connection");
+                throw new IOException("the directory server closed the connection");
         }
     }
 
@@ -204,7 +204,7 @@ internal sealed class LdapConnection : IAsyncDisposable
         for (var i = 0; i < more; i++)
             length = (length << 8) | head[2 + i];
         if (length > LongestMessage)
-            throw new IOException("a message of the directory server is too long");
+            throw new IOException("a message from the directory server is too long");
         var message = new byte[2 + more + (int)length];
         head.AsSpan(0, 2 + more).CopyTo(message);
         await _stream.ReadExactlyAsync(message.AsMemory(2 + more), cancellation);
@@ -214,7 +214,7 @@ internal sealed class LdapConnection : IAsyncDisposable
     private static LdapResult ResultOf(AsnReader answer, Asn1Tag expected)
     {
         if (!answer.PeekTag().HasSameClassAndValue(expected))
-            throw new IOException("the directory server gives an answer to nothing");
+            throw new IOException("the directory server sent an unexpected response");
         return answer.ReadSequence(expected).ReadEnumeratedValue<LdapResult>();
     }
 }

@@ -62,11 +62,11 @@ internal sealed record LdapOptions
         }
 
         if (wrong.Length == 0 && tokens.IsBroken)
-            wrong = "a quote is not closed";
+            wrong = "unterminated quoted string";
         else if (wrong.Length == 0 && options.Servers.Count == 0)
-            wrong = "there is neither ldapserver nor ldapurl";
+            wrong = "either ldapserver or ldapurl is required";
         else if (wrong.Length == 0 && options is { Encrypted: true, StartTls: true })
-            wrong = "ldaps and ldaptls exclude each other";
+            wrong = "ldaps and ldaptls are mutually exclusive";
         if (wrong.Length > 0)
             return null;
         return options.Port > 0 ? options : options with { Port = options.Encrypted ? EncryptedPort : PlainPort };
@@ -87,7 +87,7 @@ internal sealed record LdapOptions
                     && port is > 0 and < 65_536
                 )
                     return this with { Port = port };
-                wrong = $"ldapport {value} is no port";
+                wrong = $"ldapport {value} is not a valid port";
                 return this;
             case "ldapscheme":
                 return this with { Encrypted = value == "ldaps" };
@@ -110,7 +110,7 @@ internal sealed record LdapOptions
             case "ldapurl":
                 return WithUrl(value, ref wrong);
             default:
-                wrong = $"{name} is no option of ldap";
+                wrong = $"{name} is not an LDAP option";
                 return this;
         }
     }
@@ -121,7 +121,7 @@ internal sealed record LdapOptions
         var encrypted = url.StartsWith("ldaps://", StringComparison.Ordinal);
         if (!encrypted && !url.StartsWith("ldap://", StringComparison.Ordinal))
         {
-            wrong = "ldapurl begins with neither ldap:// nor ldaps://";
+            wrong = "ldapurl must begin with ldap:// or ldaps://";
             return this;
         }
 
@@ -131,7 +131,7 @@ internal sealed record LdapOptions
         string[] parts = slash < 0 ? [] : [.. rest[(slash + 1)..].Split('?', 4).Select(Uri.UnescapeDataString)];
         if (!Uri.TryCreate($"tcp://{authority}", UriKind.Absolute, out var place))
         {
-            wrong = "ldapurl names no host";
+            wrong = "ldapurl has no host";
             return this;
         }
 
