@@ -18,7 +18,7 @@ spec:
       labels:
         app.kubernetes.io/name: dcp
     spec:
-      # shutdown_notice, and then the longest transaction.
+      # Must cover shutdown_notice plus the longest transaction.
       terminationGracePeriodSeconds: 90
       automountServiceAccountToken: false
       securityContext:
@@ -45,7 +45,7 @@ spec:
               containerPort: 8404
             - name: peers
               containerPort: 6433
-          # Often, so that it is known in time that a pod ends.
+          # Probe often, so that a pod that is shutting down is marked unready quickly.
           readinessProbe:
             httpGet:
               path: /ready

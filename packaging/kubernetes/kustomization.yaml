@@ -1,4 +1,4 @@
-# dcp in front of a database, with `kubectl apply -k`. See docs/kubernetes.md.
+# Deploys dcp in front of a database with `kubectl apply -k`. See docs/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -11,8 +11,8 @@ configMapGenerator:
     files: [dcp.ini]
 secretGenerator:
   - name: dcp
-    # Make the key with: openssl rand -hex 32 >peer.key
+    # Generate the key with: openssl rand -hex 32 >peer.key
     files: [userlist.txt, peer.key]
 generatorOptions:
-  # Under the same name: dcp takes up what has changed by itself, and no pod has to start anew for it.
+  # Keep the names stable: dcp reloads changed files automatically, so the pods do not need to restart.
   disableNameSuffixHash: true

@@ -1,4 +1,4 @@
-# For the Prometheus operator, which brings this kind. The token is a key `token` of a Secret `dcp-metrics`:
+# Requires the Prometheus Operator. Store the token under the key `token` in the Secret `dcp-metrics`:
 #   kubectl create secret generic dcp-metrics --from-literal=token=TOKEN
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -1,4 +1,4 @@
-# The name that lists all pods, including those that start or finish their last transactions.
+# A headless Service for peer discovery. It lists all pods, including those that are starting or terminating.
 apiVersion: v1
 kind: Service
 metadata:

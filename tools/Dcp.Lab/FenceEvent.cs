@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Dcp.Lab;
 
-/// <summary>One fencing as the lab's BMC did it.</summary>
-/// <param name="At">Timestamp of the machine's monotonic clock when it was done, as <see
-/// cref="TimeProvider.GetTimestamp"/> gives it.</param>
-/// <param name="Done">False: refused.</param>
+/// <summary>A fencing action handled by the lab's BMC.</summary>
+/// <param name="At">The time of the action on the machine's monotonic clock, as returned by
+/// <see cref="TimeProvider.GetTimestamp"/>.</param>
+/// <param name="Done">False if the BMC refused the action.</param>
 internal sealed record FenceEvent(long At, string Host, bool Done)
 {
     internal static void Append(LabDirectory lab, FenceEvent fencing) =>

@@ -5,9 +5,9 @@ using Dcp.Cluster;
 namespace Dcp.Lab;
 
 /// <summary>
-/// The lab's power management, in the role of a real host's BMC. It runs outside of all hosts and is reached through
-/// the bridge, so a host that is cut off cannot fence the others. Answers <c>ACTION HOST</c> with <c>ok</c>, <c>on</c>,
-/// <c>off</c> or <c>error: why</c>.
+/// Powers the lab's hosts on and off, like a real host's BMC. It runs outside the hosts and is reached through the
+/// bridge, so an isolated host cannot fence the others. Responds to <c>ACTION HOST</c> with <c>ok</c>, <c>on</c>,
+/// <c>off</c> or <c>error: reason</c>.
 /// </summary>
 internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
 {
@@ -45,7 +45,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
         if (words is ["ping", ..])
             return "ok";
         if (words is not [var action, var name] || !_hosts.Contains(name))
-            return $"error: not understood: {string.Join(' ', words)}";
+            return $"error: invalid request: {string.Join(' ', words)}";
         LabHost host = new(lab, name);
         try
         {
@@ -66,7 +66,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
                         _ = BootLaterAsync(host);
                     return "ok";
                 default:
-                    return $"error: no action '{action}'";
+                    return $"error: unknown action '{action}'";
             }
         }
         catch (ClusterException e)
@@ -84,7 +84,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
         }
         catch (Exception e) when (e is ClusterException or IOException)
         {
-            await Console.Error.WriteLineAsync($"bmc: {host.Name} does not boot: {e.Message}");
+            await Console.Error.WriteLineAsync($"bmc: {host.Name} failed to boot: {e.Message}");
         }
     }
 }

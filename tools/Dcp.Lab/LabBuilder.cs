@@ -9,7 +9,7 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Makes a lab: directory, switch, client, database, BMC, hosts, and waits until the address answers.
+/// Creates a lab's directory, switch, client, database, BMC and hosts, and waits until the VIP responds.
 /// </summary>
 internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> say, TimeProvider clock)
 {
@@ -26,17 +26,17 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     ];
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>From the hosts' power-on to the address on one of them.</summary>
+    /// <summary>The time from powering on the hosts until one of them holds the VIP.</summary>
     internal TimeSpan StartToAddress { get; private set; }
 
-    /// <exception cref="ClusterException">Something needed is missing, or a step failed; nothing is left
-    /// then.</exception>
+    /// <exception cref="ClusterException">A requirement is missing, or a step failed. Nothing is left
+    /// behind.</exception>
     internal async Task<LabHosts> BuildAsync(CancellationToken cancellation)
     {
         if (await LabRequirements.MissingAsync() is { } missing)
             throw new ClusterException(missing);
         if (lab.Exists && new LabSwitch(lab).Init is not null)
-            throw new ClusterInputException($"lab '{lab.Name}' is up already; 'dcp lab down' ends it");
+            throw new ClusterInputException($"lab '{lab.Name}' is already running; remove it with 'dcp lab down'");
         await LabCleaner.CleanAsync(lab, clock);
         try
         {
@@ -61,9 +61,9 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             $"{lab.Root}/bmc.log",
             network.Inside([.. OwnCommand.Words, "lab", "bmc", "--name", lab.Name])
         );
-        say("database");
+        say("preparing the database");
         await PrepareDatabaseAsync(hosts, cancellation);
-        say($"{hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
+        say($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         var conf = CorosyncConf.Write(
             lab.Name,
             LabPlan.Nodes(info.Nodes),
@@ -84,7 +84,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         {
             if (clock.GetElapsedTime(began) > s_addressLimit)
                 throw new ClusterException(
-                    $"no host took the address within {s_addressLimit.TotalSeconds} s: "
+                    $"no host started the VIP within {s_addressLimit.TotalSeconds} s: "
                         + $"{await hosts.TroubleAsync(cancellation)}{Logs(hosts)}"
                 );
             await Task.Delay(s_poll, clock, cancellation);
@@ -97,10 +97,13 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         return hosts;
     }
 
-    /// <summary>The hosts that were ready first took all addresses, and Pacemaker moves none without need.</summary>
+    /// <summary>
+    /// Spreads the VIPs over the hosts. The first hosts to be ready got them all, and Pacemaker does not rebalance
+    /// them.
+    /// </summary>
     private static async Task SpreadAsync(LabHosts hosts, CancellationToken cancellation)
     {
-        // The first address stays, and no other has to move twice.
+        // This order keeps the first VIP in place and moves the others at most once.
         for (var i = 1; i < hosts.Vips.Count; i++)
         {
             if (hosts.Nodes.FirstOrDefault(host => host.Holds(hosts.Vips[i])) is not { } holder)
@@ -109,7 +112,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
                 continue;
             string[] move = [.. OwnCommand.Words, "cluster", "move", ResourceNames.Vip(i)];
             if (await holder.RunAsync(move, s_settleLimit, cancellation) is { Ok: false } result)
-                throw new ClusterException($"the addresses cannot be spread: {result.Complaint}");
+                throw new ClusterException($"cannot spread the VIPs over the hosts: {result.Complaint}");
             await hosts.SettleAsync(s_settleLimit, cancellation);
         }
 
@@ -148,7 +151,9 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             File.SetUnixFileMode(path, AgentScripts.Mode);
     }
 
-    /// <summary>The database is asked from its own host's network: this machine has no way into the lab's.</summary>
+    /// <summary>
+    /// Connects from the database host's network namespace, because this machine has no route into the lab.
+    /// </summary>
     private async Task PrepareDatabaseAsync(LabHosts hosts, CancellationToken cancellation)
     {
         List<string> command =
@@ -165,11 +170,11 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         while (await RunAsync("select 1", Tool.DefaultLimit) is { Ok: false } result)
         {
             if (clock.GetElapsedTime(began) > s_databaseLimit)
-                throw Failure("does not start", result);
+                throw Failure("failed to start", result);
             await Task.Delay(s_poll, clock, cancellation);
         }
 
-        // Each runs once: a statement that was given up may have worked, and would then fail for good.
+        // Do not retry: a statement that timed out may have succeeded, and would then fail on every attempt.
         string[] statements =
         [
             $"create role {LabPlan.User} login superuser",
@@ -178,7 +183,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         foreach (var statement in statements)
         {
             if (await RunAsync(statement, s_databaseLimit) is { Ok: false } result)
-                throw Failure("cannot be prepared", result);
+                throw Failure("could not be initialized", result);
         }
 
         Task<ToolResult> RunAsync(string sql, TimeSpan limit) =>

@@ -4,16 +4,16 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Removes all of a lab, whatever state it is in: its processes are found by their mark, its namespaces and mounts go
-/// with them, and its directory is all that it had on disk.
+/// Removes a lab in any state. Its processes are found by their marker, its namespaces and mounts disappear with them,
+/// and all its files are in one directory.
 /// </summary>
 internal static class LabCleaner
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Gives the number of processes that were ended.</summary>
-    /// <exception cref="ClusterException">Something is still there; the message says what.</exception>
+    /// <summary>Returns the number of processes that were terminated.</summary>
+    /// <exception cref="ClusterException">Something could not be removed; the message names it.</exception>
     internal static async Task<int> CleanAsync(LabDirectory lab, TimeProvider clock)
     {
         HashSet<int> ended = [];
@@ -24,7 +24,7 @@ internal static class LabCleaner
         )
         {
             if (clock.GetElapsedTime(began) > s_limit)
-                throw new ClusterException($"processes of the lab do not die: {string.Join(' ', rest)}");
+                throw new ClusterException($"cannot kill these lab processes: {string.Join(' ', rest)}");
             foreach (var pid in rest)
             {
                 ProcessSignal.Send(pid, ProcessSignal.Kill);
@@ -41,7 +41,7 @@ internal static class LabCleaner
             catch (Exception e)
                 when (e is IOException or UnauthorizedAccessException && clock.GetElapsedTime(began) < s_limit)
             {
-                // Mounts of a namespace that is just going away.
+                // A namespace that is being torn down may still have mounts here.
             }
         }
 
@@ -49,7 +49,7 @@ internal static class LabCleaner
         return ended.Count;
     }
 
-    /// <summary>Processes, files and networks that still exist of a lab: none after <see cref="CleanAsync"/>.</summary>
+    /// <summary>Lists a lab's remaining processes, files and networks; empty after <see cref="CleanAsync"/>.</summary>
     internal static IReadOnlyList<string> Leftovers(LabDirectory lab) =>
         [
             .. LabProcesses

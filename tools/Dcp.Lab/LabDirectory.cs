@@ -7,17 +7,19 @@ namespace Dcp.Lab;
 /// <summary>A lab's files: one directory under /run, which <c>down</c> removes.</summary>
 internal sealed partial class LabDirectory
 {
-    /// <summary>Set for every process of a lab, so that they are found whatever happened to their files.</summary>
+    /// <summary>
+    /// Set for every process of a lab, so that the processes can be found even if the lab's files are gone.
+    /// </summary>
     internal const string Marker = "DCP_LAB";
 
     private const string Parent = "/run/dcp-lab";
 
-    /// <exception cref="ClusterInputException">The name would not do as the name of a directory.</exception>
+    /// <exception cref="ClusterInputException">The name is not suitable for a directory.</exception>
     internal LabDirectory(string name)
     {
         if (!PlainName().IsMatch(name))
             throw new ClusterInputException(
-                $"a lab's name has 1 to 20 lower-case letters, digits or dashes, not '{name}'"
+                $"a lab name must be 1 to 20 lowercase letters, digits or hyphens, not '{name}'"
             );
         Name = name;
     }
@@ -35,11 +37,11 @@ internal sealed partial class LabDirectory
     /// <summary>While this file exists, the lab refuses to fence hosts.</summary>
     internal string RefuseFencing => $"{Root}/refuse-fencing";
 
-    /// <summary>A line for each fencing: timestamp, host, outcome.</summary>
+    /// <summary>The log of fencing actions, one per line: timestamp, host and outcome.</summary>
     internal string FenceLog => $"{Root}/fence.log";
 
     /// <summary>
-    /// The file that <c>init</c> writes in a real cluster: a host that has left can join again with it.
+    /// The bundle, as <c>init</c> writes it for a real cluster. A host that has left can use it to rejoin.
     /// </summary>
     internal string Bundle => $"{Root}/cluster.tar";
 
@@ -59,7 +61,7 @@ internal sealed partial class LabDirectory
         }
         catch (Exception e) when (e is IOException or JsonException)
         {
-            throw new ClusterInputException($"there is no lab '{Name}'; 'dcp lab up' makes one", e);
+            throw new ClusterInputException($"there is no lab '{Name}'; create it with 'dcp lab up'", e);
         }
     }
 

@@ -8,8 +8,8 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Access to a lab from this machine's own shell and browser: ports on the loopback address that lead to the floating
-/// address, on whichever host it is. Runs as a process in the lab's network.
+/// Forwards loopback ports to the VIP, so that a shell or browser on this machine can reach the lab. Runs as a process
+/// in the lab's network.
 /// </summary>
 internal sealed partial class LabDoors(LabDirectory lab)
 {
@@ -21,13 +21,15 @@ internal sealed partial class LabDoors(LabDirectory lab)
 
     private string PortsFile => $"{lab.Root}/doors";
 
-    /// <summary>Ports of 127.0.0.1 for PostgreSQL's clients and for the web page; null where there are none.</summary>
+    /// <summary>The ports on 127.0.0.1 for PostgreSQL clients and the dashboard; null if there are none.</summary>
     internal (int Pooler, int Page)? Ports =>
         File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var pooler, var page]
             ? (int.Parse(pooler, CultureInfo.InvariantCulture), int.Parse(page, CultureInfo.InvariantCulture))
             : null;
 
-    /// <summary>Starts the process, from the network whose loopback is meant.</summary>
+    /// <summary>
+    /// Starts the process, which listens on the loopback interface of the caller's network namespace.
+    /// </summary>
     internal async Task StartAsync(LabSwitch network)
     {
         var outside = $"/proc/{Environment.ProcessId}/ns/net";
@@ -39,7 +41,7 @@ internal sealed partial class LabDoors(LabDirectory lab)
         for (var began = TimeProvider.System.GetTimestamp(); Ports is null; await Task.Delay(s_poll))
         {
             if (TimeProvider.System.GetElapsedTime(began) > s_limit)
-                throw new ClusterException($"no port of the loopback leads into the lab: see {lab.Root}/doors.log");
+                throw new ClusterException($"cannot forward loopback ports to the lab; see {lab.Root}/doors.log");
         }
     }
 
@@ -48,7 +50,7 @@ internal sealed partial class LabDoors(LabDirectory lab)
     internal async Task RunAsync(string outside, CancellationToken cancellation)
     {
         TcpListener[] listeners = [];
-        // A thread of its own, which ends there: the others stay in the lab's network, where the addresses are.
+        // Only this short-lived thread changes its namespace. The others stay in the lab's network with the VIPs.
         Thread thread = new(() => listeners = [.. ListenIn(outside)]);
         thread.Start();
         thread.Join();
@@ -62,12 +64,12 @@ internal sealed partial class LabDoors(LabDirectory lab)
     {
         using var handle = File.OpenHandle(space);
         if (Enter((int)handle.DangerousGetHandle(), NetworkNamespace) != 0)
-            throw new ClusterException($"{space} cannot be entered: {Marshal.GetLastPInvokeErrorMessage()}");
+            throw new ClusterException($"cannot enter {space}: {Marshal.GetLastPInvokeErrorMessage()}");
         foreach (var port in s_leadsTo)
             yield return Listen(port) ?? Listen(0)!;
     }
 
-    /// <summary>Null if another program listens on the port.</summary>
+    /// <summary>Returns null if the port is in use.</summary>
     private static TcpListener? Listen(int port)
     {
         TcpListener listener = new(IPAddress.Loopback, port);

@@ -4,17 +4,18 @@ using Dcp.Cluster.Tools;
 
 namespace Dcp.Lab;
 
-/// <summary>Causes faults on a lab's hosts, and ends them.</summary>
+/// <summary>Injects faults on a lab's hosts, and repairs them.</summary>
 internal sealed class LabFaults(LabHosts hosts)
 {
     private static readonly TimeSpan s_moveLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Moves the address by Pacemaker, as an administrator would; comes back when it is there. Null: to another host.
+    /// Moves the VIP through Pacemaker, as an administrator would, and waits until it has moved. A null target means
+    /// any other host.
     /// </summary>
     internal async Task<string> MoveAsync(string? to, CancellationToken cancellation = default)
     {
-        var holder = hosts.Holders() is [var first, ..] ? first : throw new ClusterException("no host has the address");
+        var holder = hosts.Holders() is [var first, ..] ? first : throw new ClusterException("no host holds the VIP");
         var target = to is null
             ? hosts.Nodes.First(host => host.Name != holder.Name && host.Init is not null)
             : hosts.FindNode(to);
@@ -31,12 +32,12 @@ internal sealed class LabFaults(LabHosts hosts)
             )
             {
                 if (TimeProvider.System.GetElapsedTime(began) > s_moveLimit)
-                    throw new ClusterException($"the address did not move to {target.Name}");
+                    throw new ClusterException($"the VIP did not move to {target.Name}");
             }
         }
         finally
         {
-            // The wish has done its work; left behind, it would bind the address to that host for ever.
+            // Clear the location constraint, which would otherwise pin the VIP to that host permanently.
             await Polling.InsistAsync(async () =>
                 Check(await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None))
             );
@@ -45,7 +46,7 @@ internal sealed class LabFaults(LabHosts hosts)
         return target.Name;
     }
 
-    /// <summary>A crash: of the pooler alone, or of the whole host, as by a power cut.</summary>
+    /// <summary>Crashes the pooler, or the whole host as in a power failure.</summary>
     internal static async Task KillAsync(LabHost host, string part)
     {
         if (part == "dcp")
@@ -55,13 +56,13 @@ internal sealed class LabFaults(LabHosts hosts)
     }
 
     /// <summary>
-    /// Stops everything, or all of dcp, without ending it: the worst kind of failure, as connections stay open.
+    /// Freezes the whole host or all dcp processes. This is the worst kind of failure, because connections stay open.
     /// </summary>
     internal static void Freeze(LabHost host, string part)
     {
         if (part == "dcp")
         {
-            // The supervisor first: it would resume the pooler.
+            // Freeze the supervisor first, or it would resume the pooler.
             var pooler = RequirePooler(host);
             if (LabProcesses.ParentOf(pooler) is { } supervisor)
                 ProcessSignal.Send(supervisor, ProcessSignal.Stop);
@@ -71,7 +72,7 @@ internal sealed class LabFaults(LabHosts hosts)
             host.SignalAll(ProcessSignal.Stop);
     }
 
-    /// <summary>Cuts the host's cable, or only its way to the database.</summary>
+    /// <summary>Cuts the host's network link, or only its route to the database.</summary>
     internal static async Task CutAsync(LabHost host, string part)
     {
         if (part == "db")
@@ -80,7 +81,9 @@ internal sealed class LabFaults(LabHosts hosts)
             await host.SetLinkAsync(up: false);
     }
 
-    /// <summary>Undoes all: mends the cable and the way to the database, thaws, and powers on.</summary>
+    /// <summary>
+    /// Repairs all faults: restores the link and the route to the database, thaws the host and powers it on.
+    /// </summary>
     internal static async Task HealAsync(LabHost host)
     {
         if (host.Init is null)
@@ -95,7 +98,7 @@ internal sealed class LabFaults(LabHosts hosts)
     }
 
     private static int RequirePooler(LabHost host) =>
-        host.Pooler() ?? throw new ClusterException($"dcp does not run on {host.Name}");
+        host.Pooler() ?? throw new ClusterException($"dcp is not running on {host.Name}");
 
     private static void Check(ToolResult result)
     {

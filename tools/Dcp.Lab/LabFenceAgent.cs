@@ -6,8 +6,8 @@ using System.Xml.Linq;
 namespace Dcp.Lab;
 
 /// <summary>
-/// The lab's fence agent, in the form of the fence-agents packages: <c>key=value</c> lines on stdin, and an exit code:
-/// 0 done or on, 1 failed, 2 off. Runs in the hosts and asks the lab's BMC.
+/// The lab's fence agent, with the standard interface of the fence-agents packages. It reads <c>key=value</c> lines on
+/// stdin and exits with 0 (done or on), 1 (failed) or 2 (off). Runs in the hosts and calls the lab's BMC.
 /// </summary>
 internal static class LabFenceAgent
 {
@@ -19,8 +19,8 @@ internal static class LabFenceAgent
         new XElement(
             "resource-agent",
             new XAttribute("name", LabPlan.FenceAgent),
-            new XAttribute("shortdesc", "Power management of a dcp lab"),
-            new XElement("longdesc", "Asks the BMC of a dcp lab, which powers hosts off and on."),
+            new XAttribute("shortdesc", "Fence agent for a dcp lab"),
+            new XElement("longdesc", "Powers the hosts of a dcp lab off and on through the lab's BMC."),
             new XElement("vendor-url", "https://github.com"),
             new XElement(
                 "parameters",
@@ -32,7 +32,7 @@ internal static class LabFenceAgent
                     "Port of the BMC",
                     LabPlan.BmcPort.ToString(CultureInfo.InvariantCulture)
                 ),
-                Parameter("plug", "string", "Host to act on", null)
+                Parameter("plug", "string", "Host to fence", null)
             ),
             new XElement(
                 "actions",
@@ -81,7 +81,7 @@ internal static class LabFenceAgent
                     _ => Failed,
                 };
             default:
-                await error.WriteLineAsync($"action '{action}' with plug '{plug}' cannot be done");
+                await error.WriteLineAsync($"cannot perform action '{action}' on plug '{plug}'");
                 return Failed;
         }
     }
@@ -108,14 +108,14 @@ internal static class LabFenceAgent
             await using var stream = client.GetStream();
             await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(request + "\n"), timer.Token);
             using StreamReader reader = new(stream);
-            var answer = await reader.ReadLineAsync(timer.Token) ?? "no answer";
+            var answer = await reader.ReadLineAsync(timer.Token) ?? "no response";
             if (answer.StartsWith("error", StringComparison.Ordinal))
                 await error.WriteLineAsync(answer);
             return answer;
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException or FormatException)
         {
-            await error.WriteLineAsync($"the BMC cannot be asked: {e.Message}");
+            await error.WriteLineAsync($"cannot reach the BMC: {e.Message}");
             return "failed";
         }
     }

@@ -24,7 +24,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
 
     internal string LogDirectory => $"{lab.HostDirectory(name)}/log";
 
-    /// <summary>Prepares a host's disk, once. Later boots find it as the last one left it.</summary>
+    /// <summary>Prepares a host's disk, once. Its contents persist across boots.</summary>
     internal void Install(string corosyncConf, byte[] authKey, string cib, string poolerConfig)
     {
         var own = lab.HostDirectory(name);
@@ -62,7 +62,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
         ]);
     }
 
-    /// <summary>Powers on; nothing happens if it is on.</summary>
+    /// <summary>Powers the host on; does nothing if it is already on.</summary>
     internal async Task BootAsync()
     {
         Directory.CreateDirectory(lab.HostDirectory(name));
@@ -84,7 +84,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
         ];
         if (name == LabPlan.Database)
         {
-            var account = UnixAccount.ForDatabase() ?? throw new ClusterException("the lab needs root");
+            var account = UnixAccount.ForDatabase() ?? throw new ClusterException("the lab requires root");
             command.AddRange([
                 PostgresPrograms.FindDirectory(),
                 account.Uid.ToString(CultureInfo.InvariantCulture),
@@ -96,17 +96,17 @@ internal sealed class LabHost(LabDirectory lab, string name)
         await _switch.PlugInAsync(name, init);
     }
 
-    /// <summary>Powers off as a power cut does, and comes back when no process and no cable is left.</summary>
+    /// <summary>Cuts the host's power, and waits until its processes and its network link are gone.</summary>
     internal async Task PowerOffAsync()
     {
         await using var _ = await LabLock.AcquireAsync($"{lab.HostDirectory(name)}/power.lock");
 
-        // The cable first: the kernel answers for the host's addresses for as long as its namespace exists.
+        // Remove the link first: the kernel responds on the host's addresses as long as its namespace exists.
         await _switch.UnplugAsync(name);
         await _space.KillAsync();
     }
 
-    /// <summary>A command line that runs in the host.</summary>
+    /// <summary>Builds a command line that runs inside the host.</summary>
     /// <exception cref="ClusterException">The host is off.</exception>
     internal IReadOnlyList<string> Inside(IEnumerable<string> command) =>
         ["nsenter", "-t", Require().ToString(CultureInfo.InvariantCulture), "-m", "-p", "-n", "-u", "-i", .. command];
@@ -122,7 +122,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
     /// <summary>Signals every process of the host.</summary>
     internal void SignalAll(int signal)
     {
-        // Twice: one may have forked while the first round went by.
+        // Signal twice, because a process may have forked during the first pass.
         for (var round = 0; round < 2; round++)
         {
             foreach (var pid in LabProcesses.InNamespaceOf(Require()))
@@ -139,7 +139,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
                 .FirstOrDefault(pid => LabProcesses.CommandLine(pid!.Value).Contains("--supervised"))
             : null;
 
-    /// <summary>The address is on one of the host's interfaces, according to its kernel.</summary>
+    /// <summary>Checks whether the address is configured on one of the host's interfaces.</summary>
     internal bool Holds(IPAddress address)
     {
         try
@@ -169,7 +169,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
         }
     }
 
-    /// <summary>Asks Pacemaker; null when it does not answer.</summary>
+    /// <summary>Queries Pacemaker; returns null if it does not respond.</summary>
     internal async Task<ClusterView?> ViewAsync(CancellationToken cancellation = default)
     {
         if (Init is null)
@@ -178,7 +178,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
         return result.Ok ? ClusterView.Parse(result.Output) : null;
     }
 
-    private int Require() => Init ?? throw new ClusterException($"{name} is off");
+    private int Require() => Init ?? throw new ClusterException($"{name} is powered off");
 
     private static void Chmod(string path, UnixFileMode mode)
     {

@@ -4,7 +4,7 @@ using Dcp.Cluster.Pacemaker;
 
 namespace Dcp.Lab;
 
-/// <summary>The hosts of a lab that is there.</summary>
+/// <summary>The hosts of an existing lab.</summary>
 internal sealed class LabHosts
 {
     /// <exception cref="ClusterInputException">There is no such lab.</exception>
@@ -41,15 +41,15 @@ internal sealed class LabHosts
     internal LabHost FindNode(string name) =>
         Nodes.FirstOrDefault(host => host.Name == name)
         ?? throw new ClusterInputException(
-            $"no host '{name}' in the cluster; there are {string.Join(", ", Nodes.Select(host => host.Name))}"
+            $"unknown cluster host '{name}'; available: {string.Join(", ", Nodes.Select(host => host.Name))}"
         );
 
     /// <summary>
-    /// Hosts that have the address on an interface now. More than one is possible while one of them is cut off.
+    /// The hosts that have the VIP on an interface. There can be more than one while a host is isolated.
     /// </summary>
     internal IReadOnlyList<LabHost> Holders() => [.. Nodes.Where(host => host.Holds(LabPlan.Vip))];
 
-    /// <summary>State of the cluster according to the first host that answers; null if none does.</summary>
+    /// <summary>The cluster state according to the first host that responds; null if none does.</summary>
     internal async Task<ClusterView?> ViewAsync(CancellationToken cancellation = default)
     {
         foreach (var host in Nodes)
@@ -62,8 +62,8 @@ internal sealed class LabHosts
     }
 
     /// <summary>
-    /// Describes the first problem. Null if there is none: every host is a member and runs dcp with its database, every
-    /// fence device is started, and exactly one host has the address.
+    /// Describes the first problem. Returns null if every host is a member, runs dcp and reaches the database, every
+    /// fence device is started, and exactly one host holds the VIP.
     /// </summary>
     internal async Task<string?> TroubleAsync(CancellationToken cancellation = default)
     {
@@ -71,21 +71,21 @@ internal sealed class LabHosts
         foreach (var host in Nodes)
         {
             if (host.Init is null)
-                return $"{host.Name} is off";
+                return $"{host.Name} is powered off";
             if (host.Pooler() is { } pooler && LabProcesses.IsFrozen(pooler))
                 return $"dcp is frozen on {host.Name}";
         }
 
         if (await ViewAsync(cancellation) is not { } view)
-            return "no host knows a coordinator";
+            return "no coordinator has been elected";
         if (!view.Quorum)
             return "no quorum";
         foreach (var host in Nodes)
         {
             if (view.Nodes.FirstOrDefault(node => node.Name == host.Name) is not { Online: true, Unclean: false } node)
-                return $"{host.Name} is no member";
+                return $"{host.Name} is not a cluster member";
             if (node.Database != "1")
-                return $"{host.Name} reaches no database";
+                return $"{host.Name} cannot reach any database";
             if (
                 !view.Resources.Any(found =>
                     found.IsPooler
@@ -93,7 +93,7 @@ internal sealed class LabHosts
                     && found is { Active: true, Failed: false, IsSettled: true }
                 )
             )
-                return $"dcp does not run on {host.Name}";
+                return $"dcp is not running on {host.Name}";
             if (view.HostOf(ResourceNames.Fence(host.Name)) is null)
                 return $"{host.Name} cannot be fenced";
         }
@@ -101,16 +101,16 @@ internal sealed class LabHosts
         for (var i = 0; i < Vips.Count; i++)
         {
             if (view.HostOf(ResourceNames.Vip(i)) is null)
-                return $"nobody has {ResourceNames.Vip(i)}";
+                return $"no host holds {ResourceNames.Vip(i)}";
             if (Nodes.Count(host => host.Holds(Vips[i])) is var holders && holders != 1)
-                return $"{holders} hosts have {ResourceNames.Vip(i)}";
+                return $"{holders} hosts hold {ResourceNames.Vip(i)}";
         }
 
         return null;
     }
 
-    /// <exception cref="ClusterException">The cluster still has a problem at the time limit; the message describes
-    /// it.</exception>
+    /// <exception cref="ClusterException">The cluster still has a problem when the timeout expires; the message
+    /// describes it.</exception>
     internal async Task SettleAsync(TimeSpan limit, CancellationToken cancellation = default)
     {
         for (var began = TimeProvider.System.GetTimestamp(); await TroubleAsync(cancellation) is { } trouble; )

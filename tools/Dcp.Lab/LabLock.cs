@@ -1,7 +1,7 @@
 namespace Dcp.Lab;
 
 /// <summary>
-/// A lock between processes: a file that is open for one alone. The kernel gives it back when its holder dies.
+/// An interprocess lock, held by opening a file exclusively. The kernel releases it when its holder dies.
 /// </summary>
 internal static class LabLock
 {

@@ -5,12 +5,12 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Namespaces with a first process (init), which is remembered in a file. They have no name in the file system: with
-/// their last process they are gone.
+/// A set of namespaces whose first process (init) is recorded in a file. The namespaces have no name in the file
+/// system, so they disappear with their last process.
 /// </summary>
 internal sealed class LabNamespace(LabDirectory lab, string name)
 {
-    /// <summary>Runs a command in namespaces that end with it.</summary>
+    /// <summary>Runs a command in temporary namespaces.</summary>
     internal static readonly string[] Unshare =
     [
         "unshare",
@@ -30,7 +30,7 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
 
     internal string Log => $"{lab.HostDirectory(name)}/boot.log";
 
-    /// <summary>The first process as this machine numbers it, or null when it is not alive.</summary>
+    /// <summary>The process ID of init as seen from this machine; null if it is not running.</summary>
     internal int? Init
     {
         get
@@ -68,11 +68,11 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
         }
 
         throw new ClusterException(
-            $"namespaces for {name} could not be made: {string.Join(' ', File.ReadLines(Log).TakeLast(2))}"
+            $"cannot create namespaces for {name}: {string.Join(' ', File.ReadLines(Log).TakeLast(2))}"
         );
     }
 
-    /// <summary>Kills the init, and with it all its namespace's processes; comes back when none is left.</summary>
+    /// <summary>Kills init, and with it all processes in its namespace. Returns when none is left.</summary>
     internal async Task KillAsync()
     {
         if (Init is not { } init)
@@ -81,7 +81,7 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
         for (var began = TimeProvider.System.GetTimestamp(); Init is not null; await Task.Delay(s_poll))
         {
             if (TimeProvider.System.GetElapsedTime(began) > s_limit)
-                throw new ClusterException($"{name} does not die");
+                throw new ClusterException($"cannot kill {name}");
         }
     }
 }

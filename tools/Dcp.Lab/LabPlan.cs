@@ -8,9 +8,9 @@ using Dcp.Cluster.Real;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Names and addresses of a lab's hosts. All of them are in their own namespaces, so the addresses cannot conflict with
-/// the machine's, and two labs may have the same ones. Hardware addresses are fixed: with new ones after each boot,
-/// neighbours would wait for stale ARP entries to expire.
+/// The names and addresses of a lab's hosts. Each host has its own namespaces, so the addresses cannot conflict with
+/// the machine's or with another lab's. MAC addresses are fixed: if they changed at each boot, neighbors would have to
+/// wait for stale ARP entries to expire.
 /// </summary>
 internal static class LabPlan
 {
@@ -28,7 +28,7 @@ internal static class LabPlan
 
     internal const int MostVips = 4;
 
-    /// <summary>The first address, which the drill uses.</summary>
+    /// <summary>The first VIP, which the drill uses.</summary>
     internal static readonly IPAddress Vip = Address(100);
     internal static readonly IPAddress DatabaseAddress = Address(200);
     internal static readonly IPAddress Bmc = Address(254);
@@ -83,7 +83,7 @@ internal static class LabPlan
             CoordinatorWait = "200ms",
         };
 
-    /// <summary>dcp's configuration on each host: passwords are not the lab's subject.</summary>
+    /// <summary>dcp's configuration for each host. The lab does not test authentication.</summary>
     internal static string PoolerConfig(LabInfo info) =>
         $"""
             [databases]

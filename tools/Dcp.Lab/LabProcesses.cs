@@ -4,10 +4,10 @@ using Dcp.Cluster.Tools;
 
 namespace Dcp.Lab;
 
-/// <summary>Processes as /proc shows them, and the lab's ways to start and end them.</summary>
+/// <summary>Inspects processes through /proc, and starts and terminates a lab's processes.</summary>
 internal static class LabProcesses
 {
-    /// <summary>Starts a command in a session of its own, marked as the lab's, and gives its process id.</summary>
+    /// <summary>Starts a command in its own session with the lab's marker, and returns its process ID.</summary>
     internal static async Task<int> StartAsync(LabDirectory lab, string log, IReadOnlyList<string> command)
     {
         List<string> words =
@@ -28,7 +28,7 @@ internal static class LabProcesses
     /// Null if there is none.
     /// </summary>
     internal static string? StartOf(int pid) =>
-        // A zombie is gone, for all that a lab cares about.
+        // A zombie counts as gone.
         StatOf(pid) is [not ("Z" or "X"), ..] stat
             ? stat[19]
             : null;
@@ -57,7 +57,7 @@ internal static class LabProcesses
         return wanted is null ? [] : [.. All().Where(pid => NamespaceOf(pid) == wanted)];
     }
 
-    /// <summary>All that carry the lab's mark, without this process and those that started it.</summary>
+    /// <summary>All processes with the lab's marker, except this process and its ancestors.</summary>
     internal static IReadOnlyList<int> OfLab(LabDirectory lab)
     {
         HashSet<int> own = [];
@@ -101,7 +101,7 @@ internal static class LabProcesses
     internal static int? ParentOf(int pid) =>
         StatOf(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
 
-    /// <summary>The process's fields from the state on; null if there is no such process.</summary>
+    /// <summary>The process's stat fields, starting at its state; null if there is no such process.</summary>
     private static string[]? StatOf(int pid)
     {
         try

@@ -4,7 +4,7 @@ using Dcp.Workload.Database;
 
 namespace Dcp.Lab;
 
-/// <summary>Requirements of a lab on this machine.</summary>
+/// <summary>Checks and installs the prerequisites for a lab.</summary>
 internal static class LabRequirements
 {
     private static readonly (string Path, string Package)[] s_files =
@@ -23,16 +23,16 @@ internal static class LabRequirements
     internal static async Task<string?> MissingAsync()
     {
         if (!OperatingSystem.IsLinux())
-            return "a lab needs Linux's namespaces";
+            return "a lab requires Linux namespaces";
         if (!Environment.IsPrivilegedProcess)
-            return "a lab needs root: it makes namespaces, a bridge and mounts";
+            return "a lab requires root to create namespaces, a bridge and mounts";
         if (MissingPackages() is { Count: > 0 } packages)
-            return $"missing packages: {string.Join(' ', packages)} (dcp lab up --install, or apt-get install them)";
+            return $"missing packages: {string.Join(' ', packages)} (use 'dcp lab up --install' or apt-get)";
         var probe = await Tool.RunAsync(
             [.. LabNamespace.Unshare, "ip", "link", "add", "br0", "type", "bridge"],
             Tool.DefaultLimit
         );
-        return probe.Ok ? null : $"no namespace with a bridge can be made here: {probe.Complaint}";
+        return probe.Ok ? null : $"cannot create a network namespace with a bridge: {probe.Complaint}";
     }
 
     /// <summary>Installs the missing packages, without starting their daemons on this machine.</summary>

@@ -5,7 +5,7 @@ using Dcp.Cluster.Pacemaker;
 
 namespace Dcp.Lab;
 
-/// <summary>The state of a lab, for people and for scripts.</summary>
+/// <summary>The state of a lab, as text or JSON.</summary>
 internal sealed record LabStatus(
     string Name,
     bool Quorum,
@@ -47,9 +47,9 @@ internal sealed record LabStatus(
             text.Append(
                 $"{host.Name, -6} {(host.Power ? "on" : "off"), -6} {host.Member, -8} {(host.Vips.Count > 0 ? string.Join(',', host.Vips) : "-").PadRight(width)} {host.Dcp, -8} {host.Database}\n"
             );
-        text.Append(Trouble is null ? "all well\n" : $"not well: {Trouble}\n");
+        text.Append(Trouble is null ? "status: healthy\n" : $"problem: {Trouble}\n");
         if (Connect is not null)
-            text.Append($"connect:  psql {Connect}\nweb page: {Page}\n");
+            text.Append($"connect:   psql {Connect}\ndashboard: {Page}\n");
         return text.ToString();
     }
 

@@ -5,7 +5,7 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab;
 
 /// <summary>
-/// The bridge that all hosts hang on, in a network namespace of its own that one sleeping process keeps.
+/// The bridge that connects all hosts. It has its own network namespace, which a sleeping process keeps alive.
 /// </summary>
 internal sealed class LabSwitch(LabDirectory lab)
 {
@@ -31,7 +31,7 @@ internal sealed class LabSwitch(LabDirectory lab)
         [
             ["link", "set", "lo", "up"],
             ["link", "add", Bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0"],
-            // A bridge takes over a port's hardware address, and would change it with every boot of a host.
+            // By default a bridge inherits a port's MAC address, which could change whenever a host boots.
             ["link", "set", Bridge, "address", BridgeMac, "up"],
             ["address", "add", $"{LabPlan.Bmc}/{LabPlan.Prefix}", "dev", Bridge],
         ];
@@ -39,7 +39,7 @@ internal sealed class LabSwitch(LabDirectory lab)
             await IpAsync(init, step);
     }
 
-    /// <summary>Gives a host its cable.</summary>
+    /// <summary>Connects a host to the bridge.</summary>
     internal async Task PlugInAsync(string host, int init)
     {
         await IpAsync(
@@ -62,19 +62,21 @@ internal sealed class LabSwitch(LabDirectory lab)
         await IpAsync(Require(), ["link", "set", host, "master", Bridge, "up"]);
     }
 
-    /// <summary>Permanently removes a host's cable; does nothing if it has none.</summary>
+    /// <summary>Permanently removes a host's link; does nothing if it has none.</summary>
     internal Task UnplugAsync(string host) =>
         Tool.RunAsync(Command(Require(), ["link", "delete", host]), Tool.DefaultLimit);
 
-    /// <summary>Cuts or mends a host's cable.</summary>
+    /// <summary>Sets a host's link up or down.</summary>
     internal Task SetLinkAsync(string host, bool up) => IpAsync(Require(), ["link", "set", host, up ? "up" : "down"]);
 
-    /// <summary>A command in the switch's network, but this machine's files and processes.</summary>
+    /// <summary>
+    /// Builds a command that runs in the switch's network, but sees this machine's files and processes.
+    /// </summary>
     internal IReadOnlyList<string> Inside(IEnumerable<string> command) =>
         ["nsenter", "-t", Require().ToString(CultureInfo.InvariantCulture), "-n", .. command];
 
     private int Require() =>
-        Init ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; 'dcp lab down' cleans up");
+        Init ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");
 
     private static Task<string> IpAsync(int init, IEnumerable<string> arguments) =>
         Tool.OutputAsync(Command(init, arguments));

@@ -1,51 +1,51 @@
 # docs/kubernetes.md explains these values.
 
 image:
-  # Required: the place to which you have pushed the image.
+  # Required: the repository that holds your dcp image.
   repository: ""
-  # The chart's version if empty.
+  # Defaults to the chart's appVersion.
   tag: ""
 imagePullSecrets: []
 replicas: 3
 
-# Required: entries of [databases], such as app: host=postgres. They go to a ConfigMap, so they cannot have passwords.
+# Required: database entries, such as app: host=postgres. They are stored in a ConfigMap, so passwords are not allowed.
 databases: {}
-# Users and their passwords. Or name a Secret with the key userlist.txt in usersSecret.
+# Users and their passwords. Alternatively, set usersSecret to an existing Secret with the key userlist.txt.
 users: {}
 usersSecret: ""
 
-# Settings of [pgbouncer]. Limits count for each pod, except max_host_connections, which the pods divide.
+# Settings for [pgbouncer]. Limits apply per pod, except max_host_connections, which is divided among the pods.
 settings:
   auth_type: scram-sha-256
   pool_mode: transaction
   default_pool_size: 10
   max_client_conn: 5000
-  # A client that vanishes in a transaction keeps its server and its locks for 90 seconds with these values.
+  # With these values, a client that dies in a transaction holds its server connection and locks for 90 seconds.
   tcp_keepidle: 60
   tcp_keepintvl: 10
   tcp_keepcnt: 3
   tcp_user_timeout: 90000
-# Further sections of dcp.ini, as text.
+# Additional sections of dcp.ini, as text.
 extraConfig: ""
 
 tls:
   # A Secret of type kubernetes.io/tls. Clients must then use TLS.
   clientSecret: ""
-  # A Secret with the key ca.crt. dcp then verifies the database's certificate and name.
+  # A Secret with the key ca.crt. dcp then verifies the database's certificate and host name.
   serverCaSecret: ""
 
 shutdown:
-  # Seconds for which a pod keeps serving after it was told to end. Give your applications' pools a shorter lifetime.
+  # Seconds that a terminating pod keeps serving. Set your applications' connection lifetime below this value.
   notice: 45
-  # Seconds after that for running transactions.
+  # Additional seconds for open transactions to finish.
   transactions: 45
 
-# A Secret with peer.key (64 hexadecimal digits) and metrics-token (16 characters or more). If empty, the chart makes
-# one and keeps it in upgrades. Tools that only render the chart, such as Argo CD, need your own.
+# An existing Secret with peer.key (64 hexadecimal digits) and metrics-token (at least 16 characters). If empty, the
+# chart generates one and keeps it across upgrades. Set it if you use a tool that only renders the chart, like Argo CD.
 keysSecret: ""
 
 metrics:
-  # For the Prometheus operator.
+  # Creates a ServiceMonitor for the Prometheus Operator.
   serviceMonitor: false
 
 maxUnavailable: 1

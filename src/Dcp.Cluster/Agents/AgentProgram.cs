@@ -9,7 +9,7 @@ internal static class AgentProgram
     internal static async Task<int> RunAsync(string agent, string action, AgentContext context, TimeProvider clock)
     {
         if (agent is not (Pooler or Vip))
-            return context.Fail(OcfCode.BadArguments, $"no agent '{agent}'; there are {Pooler} and {Vip}");
+            return context.Fail(OcfCode.BadArguments, $"unknown agent '{agent}'; use {Pooler} or {Vip}");
         if (action is "meta-data")
         {
             await context
@@ -19,7 +19,7 @@ internal static class AgentProgram
         }
 
         if (context.Text("config") is not { } path)
-            return context.Fail(OcfCode.BadArguments, "config is missing: dcp's configuration file");
+            return context.Fail(OcfCode.BadArguments, "missing parameter config (dcp's configuration file)");
         var file = PoolerFile.Read(path, isForStart: agent == Pooler && action == "start");
         if (file.Problem is { } problem && !GoesWithoutConfig(agent, action))
             return context.Fail(OcfCode.NotInstalled, problem);
@@ -50,7 +50,7 @@ internal static class AgentProgram
             "monitor" or "status" => await agent.MonitorAsync().ConfigureAwait(false),
             "reload" => await agent.ReloadAsync().ConfigureAwait(false),
             "validate-all" => OcfCode.Success,
-            _ => context.Fail(OcfCode.Unimplemented, $"no action '{action}'"),
+            _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),
         };
 
     private static async Task<int> VipAsync(string action, VipAgent agent, AgentContext context)
@@ -63,7 +63,7 @@ internal static class AgentProgram
             "stop" => await agent.StopAsync().ConfigureAwait(false),
             "monitor" or "status" => agent.Monitor(),
             "validate-all" => OcfCode.Success,
-            _ => context.Fail(OcfCode.Unimplemented, $"no action '{action}'"),
+            _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),
         };
     }
 }

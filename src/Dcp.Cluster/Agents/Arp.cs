@@ -34,7 +34,7 @@ internal sealed class Arp : IDisposable
         catch (SocketException e)
         {
             _socket?.Dispose();
-            throw new ClusterException($"no packet socket: {e.Message}", e);
+            throw new ClusterException($"cannot open a packet socket: {e.Message}", e);
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class Arp : IDisposable
         }
         catch (SocketException e)
         {
-            throw new ClusterException($"cannot send ARP: {e.Message}", e);
+            throw new ClusterException($"cannot send an ARP packet: {e.Message}", e);
         }
     }
 

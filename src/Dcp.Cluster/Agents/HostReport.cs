@@ -76,6 +76,6 @@ internal sealed class HostReport(PoolerRecord record, TimeProvider clock)
             !await Tool.SaysYesAsync(["attrd_updater", "-n", name, "-B", value, "-d", delay], s_answerLimit)
                 .ConfigureAwait(false)
         )
-            throw new ClusterException($"{name} was not accepted");
+            throw new ClusterException($"cannot set node attribute {name}");
     }
 }

@@ -32,7 +32,7 @@ internal static class Networks
     /// <exception cref="ClusterException">There is none with this name.</exception>
     internal static NetworkInterface Interface(string name) =>
         NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(found => found.Name == name)
-        ?? throw new ClusterException($"no interface '{name}'");
+        ?? throw new ClusterException($"interface '{name}' does not exist");
 
     /// <summary>The interface that has an address in the same network as this one; null if there is none.</summary>
     internal static string? InterfaceIn(IPAddress address) =>

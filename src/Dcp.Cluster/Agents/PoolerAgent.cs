@@ -24,8 +24,9 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     internal static string Metadata =>
         AgentMetadata.Write(
             "pooler",
-            "dcp, a connection pooler",
-            "Runs dcp under its supervisor. Meant as a clone: dcp is warm on every node, and only addresses (ocf:dcp:vip) move. The monitor "
+            "Manages the dcp connection pooler",
+            "Runs dcp under its supervisor. Configure it as a clone, so that dcp runs on every node and only "
+                + "virtual IP addresses (ocf:dcp:vip) move. The monitor action "
                 + $"sets the node attribute {ResourceNames.DatabaseAttribute} to 1 or 0.",
             [new AgentParameter("config", "string", true, "dcp's configuration file")],
             [
@@ -70,11 +71,11 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
             // Its command line cannot tell: that is empty for a moment whenever it executes another program.
             if (!ProcessGroup.HasLeader(pid))
-                return context.Fail(OcfCode.GenericError, "dcp ended while it started; see its log");
+                return context.Fail(OcfCode.GenericError, "dcp exited during startup; see its log");
             await Task.Delay(s_poll, clock).ConfigureAwait(false);
         }
 
-        return context.Fail(OcfCode.GenericError, "dcp does not answer");
+        return context.Fail(OcfCode.GenericError, "timed out waiting for dcp to start");
     }
 
     /// <summary>
@@ -95,7 +96,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
                 // Kills the whole session, pooler and supervisor, even if they are frozen.
                 ProcessSignal.Send(-pid, ProcessSignal.Kill);
                 if (!await IsGoneAsync(pid, s_killWait).ConfigureAwait(false))
-                    return context.Fail(OcfCode.GenericError, $"process {pid} cannot be killed");
+                    return context.Fail(OcfCode.GenericError, $"cannot kill process {pid}");
             }
         }
 
@@ -126,7 +127,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         var problem = await ProblemAsync(pid, quick ? s_answerLimit : s_monitorLimit).ConfigureAwait(false);
         _record.IsSilent = problem is not null;
         if (problem is not null)
-            return context.Fail(OcfCode.GenericError, $"dcp does not answer its console: {problem}");
+            return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
         // The record could not be written, or was removed. dcp has answered where this configuration says.
         if (_record.Process is null && file.Config is { } config)
             Note(pid, config);
@@ -145,7 +146,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         {
             await Task.WhenAny(answer, Task.Delay(Standstill.Interval, clock)).ConfigureAwait(false);
             if (!answer.IsCompleted && standstill.Look(ProcessGroup.ThreadStates(pid)))
-                return "it stands still";
+                return "the process is frozen";
         }
 
         return await answer.ConfigureAwait(false);
@@ -158,7 +159,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     private Task<string?> AskAsync(string command, TimeSpan limit) =>
         PoolerEndPoint.Here(context, file.Config)?.AskAsync(command, limit)
-        ?? Task.FromResult<string?>("neither its record nor its configuration says where that is");
+        ?? Task.FromResult<string?>("its socket is not in the state file or the configuration");
 
     /// <summary>
     /// Reloads the configuration when missing files are available again, so that no one has to send RELOAD.
@@ -168,7 +169,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         if (file.Fault is { } fault)
         {
             if (!_record.IsIncomplete)
-                context.Say($"addresses avoid this host until this is mended: {fault}");
+                context.Say($"VIPs prefer other nodes until this is fixed: {fault}");
             _record.IsIncomplete = true;
         }
         else if (_record.IsIncomplete && file.Config is not null)

@@ -57,7 +57,7 @@ internal sealed class PoolerEndPoint(string socket)
         }
         catch (OperationCanceledException)
         {
-            return $"no answer within {limit.TotalSeconds} s";
+            return $"no response within {limit.TotalSeconds} s";
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed record PoolerFile
             ? new PoolerFile
             {
                 Path = path,
-                Problem = $"{path}: unix_socket_dir is empty, so the console cannot be asked",
+                Problem = $"{path}: unix_socket_dir is empty, so the agent cannot reach the admin console",
             }
             : new PoolerFile
             {

@@ -24,29 +24,30 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     internal static string Metadata =>
         AgentMetadata.Write(
             "vip",
-            "A floating address of dcp's clients",
-            "Puts an IP address on an interface and tells the network. Before it takes it away, dcp closes idle clients of the address "
-                + "with 57P01 and lets running transactions end, for as long as drain says.",
+            "Manages a virtual IP address for dcp's clients",
+            "Adds an IP address to an interface and announces it. Before the address is removed, dcp "
+                + "disconnects its idle clients "
+                + "with 57P01 and waits for open transactions to finish, up to the drain timeout.",
             [
                 new AgentParameter("ip", "string", true, "The IPv4 or IPv6 address"),
                 new AgentParameter(
                     "cidr_netmask",
                     "integer",
                     false,
-                    "Length of the network's prefix; by default that of a single address"
+                    "Network prefix length; defaults to 32 for IPv4 and 128 for IPv6"
                 ),
                 new AgentParameter(
                     "nic",
                     "string",
                     false,
-                    "Interface; by default the one with an address in the same network"
+                    "Network interface; defaults to the one with an address in the same subnet"
                 ),
                 new AgentParameter("config", "string", true, "dcp's configuration file"),
                 new AgentParameter(
                     "drain",
                     "time",
                     false,
-                    "How long running transactions may take before they are cut",
+                    "How long to wait for open transactions before terminating them",
                     "10s"
                 ),
             ],
@@ -57,11 +58,11 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     internal string? Problem()
     {
         if (!IPAddress.TryParse(context.Text("ip"), out var address))
-            return $"ip takes an IPv4 or IPv6 address, not '{context.Text("ip")}'";
+            return $"ip must be an IPv4 or IPv6 address, not '{context.Text("ip")}'";
         if (Prefix < 1 || Prefix > Networks.BitsOf(address))
-            return $"cidr_netmask takes 1 to {Networks.BitsOf(address)}, not '{context.Text("cidr_netmask")}'";
+            return $"cidr_netmask must be from 1 to {Networks.BitsOf(address)}, not '{context.Text("cidr_netmask")}'";
         return context.Time("drain", s_drain) is null
-            ? $"drain takes a time such as 10s, not '{context.Text("drain")}'"
+            ? $"drain must be a duration such as 10s, not '{context.Text("drain")}'"
             : null;
     }
 
@@ -79,7 +80,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
             if (Device() is not { } device)
                 return context.Fail(
                     OcfCode.NotInstalled,
-                    $"no interface has an address in the network of {Address}/{Prefix}; name one with nic"
+                    $"no interface has an address in the subnet of {Address}/{Prefix}; specify one with nic"
                 );
 
             // dcp has to accept clients of the address again before the first one arrives. A dcp that is only starting
@@ -88,7 +89,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                 await AskAsync($"ACCEPT \"{Address}\"", s_acceptLimit, absentWillDo: true).ConfigureAwait(false) is
                 { } problem
             )
-                return context.Fail(OcfCode.GenericError, $"dcp does not take the clients of {Address}: {problem}");
+                return context.Fail(OcfCode.GenericError, $"dcp is not accepting clients on {Address}: {problem}");
             var added = await IpAsync("add", device).ConfigureAwait(false);
             if (!added.Ok)
                 return context.Fail(OcfCode.GenericError, added.Complaint);
@@ -128,7 +129,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     /// <summary>Null if dcp has run the command; otherwise the reason.</summary>
     private Task<string?> AskAsync(string command, TimeSpan limit, bool absentWillDo = false) =>
         PoolerEndPoint.Here(context, config)?.AskAsync(command, limit, absentWillDo)
-        ?? Task.FromResult<string?>("it was never started here");
+        ?? Task.FromResult<string?>("dcp was never started on this node");
 
     private Task<ToolResult> IpAsync(string verb, string device)
     {

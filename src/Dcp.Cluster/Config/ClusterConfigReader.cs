@@ -56,7 +56,7 @@ internal sealed class ClusterConfigReader
         {
             case ["name"]:
                 if (entry.Value.Length is 0 or > 32 || entry.Value.Any(c => !char.IsAsciiLetterOrDigit(c) && c != '-'))
-                    Wrong("name takes 1 to 32 letters, digits and dashes");
+                    Wrong("name must be 1 to 32 letters, digits or hyphens");
                 _name = entry.Value;
                 break;
             case ["node", var node]:
@@ -75,7 +75,7 @@ internal sealed class ClusterConfigReader
                     _hasWatchdog = true;
                 else
                     Wrong(
-                        "'fence' without a node takes none or watchdog; a device is written as 'fence NODE = agent key=value ...'"
+                        "fence must be none or watchdog; for a fence device, write 'fence NODE = agent key=value ...'"
                     );
                 break;
             case ["fence", var node]:
@@ -88,25 +88,27 @@ internal sealed class ClusterConfigReader
                 if (Milliseconds(entry.Value) is { } token and >= CorosyncTiming.LeastToken and <= 60_000)
                     _token = token;
                 else
-                    Wrong($"token takes {CorosyncTiming.LeastToken}ms to 60s, not '{entry.Value}'");
+                    Wrong($"token must be from {CorosyncTiming.LeastToken}ms to 60s, not '{entry.Value}'");
                 break;
             case ["hosts"]:
                 if (HostKind.All.FirstOrDefault(kind => kind.Name == entry.Value) is { } found)
                     _kind = found;
                 else
                     Wrong(
-                        $"hosts takes {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, not '{entry.Value}'"
+                        $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, not "
+                            + $"'{entry.Value}'"
                     );
                 break;
             case ["drain"]:
                 if (Milliseconds(entry.Value) is { } drain and <= 600_000)
                     _drain = drain / 1000;
                 else
-                    Wrong($"drain takes a time such as 10s, not '{entry.Value}'");
+                    Wrong($"drain must be a duration such as 10s, not '{entry.Value}'");
                 break;
             default:
                 Wrong(
-                    $"unknown entry '{entry.Name}' in [cluster]; allowed are name, node NAME, vip, fence NODE, fence, qnetd, hosts, token, drain"
+                    $"unknown setting '{entry.Name}' in [cluster]; valid settings are name, node NAME, vip, "
+                        + "fence NODE, fence, qnetd, hosts, token, drain"
                 );
                 break;
         }
@@ -119,10 +121,10 @@ internal sealed class ClusterConfigReader
             name.Length is 0 or > LongestName
             || name.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('-' or '.' or '_'))
         )
-            Wrong($"node {CheckResult.OneLine(name)}: a node has its host's name, of letters, digits, dots and dashes");
+            Wrong($"node {CheckResult.OneLine(name)}: the name must be a host name (letters, digits, dots, hyphens)");
         _lines++;
         if (_nodes.Any(node => node.Name == name))
-            Wrong($"node {name} is there twice");
+            Wrong($"node {name} is listed twice");
 
         // The entry of a removed host. The ones after it keep their numbers, which identify them in Corosync.
         if (value == None)
@@ -133,13 +135,13 @@ internal sealed class ClusterConfigReader
             if (IPAddress.TryParse(word, out var address))
                 addresses.Add(address);
             else
-                Wrong($"node {name}: '{word}' is no address");
+                Wrong($"node {name}: '{word}' is not an IP address");
         }
 
         if (addresses.Count is 0 or > 2)
-            Wrong($"node {name} takes one address, or two for two rings");
+            Wrong($"node {name} needs one address, or two for redundant links");
         foreach (var address in addresses.Where(address => _nodes.Any(node => node.Addresses.Contains(address))))
-            Wrong($"node {name}: {address} is another node's");
+            Wrong($"node {name}: {address} belongs to another node");
         _nodes.Add(new ClusterNode(name, _lines, addresses));
     }
 
@@ -157,18 +159,19 @@ internal sealed class ClusterConfigReader
         )
         {
             Wrong(
-                $"vip takes ADDRESS/PREFIX and, if wanted, an interface, such as 10.0.0.250/24 or 2001:db8::250/64 eth0, not '{value}'"
+                "vip must be ADDRESS/PREFIX with an optional interface, such as 10.0.0.250/24 or "
+                    + $"2001:db8::250/64 eth0, not '{value}'"
             );
             return;
         }
 
         if (_vips.Any(vip => vip.Address.Equals(address)))
-            Wrong($"vip {address} is there twice");
+            Wrong($"vip {address} is listed twice");
         if (
             words.ElementAtOrDefault(1) is { } device
             && device.Any(c => !char.IsAsciiLetterOrDigit(c) && !"-._:@".Contains(c))
         )
-            Wrong($"vip {address}: '{CheckResult.OneLine(device)}' is no name of an interface");
+            Wrong($"vip {address}: '{CheckResult.OneLine(device)}' is not a valid interface name");
         _vips.Add(new Vip(address, prefix, words.ElementAtOrDefault(1)));
     }
 
@@ -180,9 +183,9 @@ internal sealed class ClusterConfigReader
         if (wrong is not null)
             Wrong($"fence {node}: {wrong}");
         if (!agent.StartsWith("fence_", StringComparison.Ordinal) || agent.Contains('/', StringComparison.Ordinal))
-            Wrong($"fence {node}: an agent's name begins with fence_, '{agent}' does not");
+            Wrong($"fence {node}: the agent name must begin with fence_ and contain no slash, not '{agent}'");
         if (_fencing.Any(entry => entry.Device.Node == node))
-            Wrong($"fence {node} is there twice");
+            Wrong($"fence {node} is listed twice");
         _fencing.Add((new FenceDevice(node, agent, pairs), at));
     }
 
@@ -190,7 +193,7 @@ internal sealed class ClusterConfigReader
     {
         var words = value.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words is not ([_] or [_, "tls"]) || Uri.CheckHostName(words[0]) == UriHostNameType.Unknown)
-            Wrong($"qnetd takes the address of a host that runs corosync-qnetd, and tls if wanted, not '{value}'");
+            Wrong($"qnetd must be the address of a corosync-qnetd host, optionally followed by tls, not '{value}'");
         else
             _quorumDevice = (words[0], words.Length > 1);
     }
@@ -200,15 +203,16 @@ internal sealed class ClusterConfigReader
         if (_quorumDevice is { } device)
         {
             if (_nodes.Count % 2 != 0)
-                Wrong($"qnetd is for an even number of nodes: of {_nodes.Count}, one part always has a majority");
+                Wrong($"qnetd requires an even number of nodes; {_nodes.Count} nodes cannot split into equal halves");
             if (
                 _nodes.Any(node => node.Name == device.Host || node.Addresses.Any(own => own.ToString() == device.Host))
             )
-                Wrong($"qnetd {device.Host} is a node: it has to be outside the cluster");
+                Wrong($"qnetd {device.Host} is a cluster node; the quorum device must be outside the cluster");
         }
         else if (_hasWatchdog && _nodes.Count == 2)
             Wrong(
-                "fence = watchdog: of two nodes that lose each other both would reset themselves, or none; a quorum device decides ('qnetd = ADDRESS')"
+                "fence = watchdog with two nodes requires a quorum device ('qnetd = ADDRESS'); otherwise both "
+                    + "nodes or neither would self-fence when they lose contact"
             );
     }
 
@@ -219,9 +223,9 @@ internal sealed class ClusterConfigReader
         if (_name is null)
             Wrong("[cluster] has no name");
         if (_nodes.Count is < 2 or > MostNodes)
-            Wrong($"a cluster has 2 to {MostNodes} nodes ('node NAME = ADDRESS'), not {_nodes.Count}");
+            Wrong($"a cluster needs 2 to {MostNodes} nodes ('node NAME = ADDRESS'), not {_nodes.Count}");
         if (_nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)
-            Wrong("either every node has one address, or every node has two");
+            Wrong("all nodes must have the same number of addresses");
         foreach (var vip in _vips)
         {
             if (_nodes.Any(node => node.Addresses.Contains(vip.Address)))
@@ -231,22 +235,24 @@ internal sealed class ClusterConfigReader
             );
             if (!isNear && vip.Interface is null)
                 Wrong(
-                    $"vip {vip.Address}/{vip.Prefix}: not every node has an address in this network; name the interface behind it if that is meant"
+                    $"vip {vip.Address}/{vip.Prefix}: not every node has an address in this subnet; if that is "
+                        + "intended, add the interface name after the address"
                 );
         }
 
         if (_vips.Count == 0 && !_withoutVips)
             Wrong(
-                "[cluster] has no vip ('vip = ADDRESS/PREFIX'; 'vip = none' where something else moves addresses, as in a cloud)"
+                "[cluster] has no vip; add 'vip = ADDRESS/PREFIX', or 'vip = none' if something else moves the "
+                    + "address, as in a cloud"
             );
         if (_vips.Count > 0 && _withoutVips)
-            Wrong("vip = none contradicts the addresses");
+            Wrong("vip = none cannot be combined with other vip lines");
         foreach (var (device, at) in _fencing.Where(entry => _nodes.All(node => node.Name != entry.Device.Node)))
             _problems.Error(at, $"fence {device.Node}: there is no such node");
         if (_withoutFencing && (_fencing.Count > 0 || _hasWatchdog))
-            Wrong("fence = none contradicts the other fencing");
+            Wrong("fence = none cannot be combined with other fence lines");
         if (_hasWatchdog && _fencing.Count > 0)
-            Wrong("fence = watchdog is for hosts without a fence device; where there are devices, they are enough");
+            Wrong("fence = watchdog cannot be combined with fence devices; the devices are sufficient");
         CheckQuorumDevice();
         foreach (
             var node in _nodes.Where(node =>
@@ -255,8 +261,9 @@ internal sealed class ClusterConfigReader
         )
         {
             Wrong(
-                $"node {node.Name} has no fence device ('fence {node.Name} = fence_ipmilan ip=... username=... password=...'). Without fencing two hosts may "
-                    + "answer for one address; 'fence = watchdog' has hosts reset themselves, 'fence = none' takes the risk"
+                $"node {node.Name} has no fence device ('fence {node.Name} = fence_ipmilan ip=... username=... "
+                    + "password=...'). Without fencing, two nodes can "
+                    + "hold the same VIP. Use 'fence = watchdog' for self-fencing, or 'fence = none' to accept the risk"
             );
         }
     }

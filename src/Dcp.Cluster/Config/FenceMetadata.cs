@@ -21,11 +21,12 @@ internal static class FenceMetadata
         var path = $"/usr/sbin/{device.Agent}";
         if (!File.Exists(path))
             throw new ClusterException(
-                $"fence {device.Node}: {path} is not installed here, so its parameters cannot be checked (package fence-agents)"
+                $"fence {device.Node}: cannot check the parameters because {path} is not installed (package "
+                    + "fence-agents)"
             );
         var result = await Tool.RunAsync([path, "-o", "metadata"], Tool.DefaultLimit).ConfigureAwait(false);
         if (!result.Ok)
-            throw new ClusterException($"{device.Agent} does not describe itself: {result.Complaint}");
+            throw new ClusterException($"cannot get the metadata of {device.Agent}: {result.Complaint}");
         if (Problem(device, result.Output) is { } problem)
             throw new ClusterInputException($"fence {device.Node}: {problem}");
     }
@@ -40,14 +41,14 @@ internal static class FenceMetadata
         }
         catch (XmlException e)
         {
-            throw new ClusterException($"{device.Agent} describes itself in a way that cannot be read", e);
+            throw new ClusterException($"cannot parse the metadata of {device.Agent}", e);
         }
 
         List<string> known = [.. parameters.Select(parameter => (string?)parameter.Attribute("name") ?? "")];
         foreach (var (key, _) in device.Parameters)
         {
             if (!known.Contains(key) && !key.StartsWith(PacemakerPrefix, StringComparison.Ordinal))
-                return $"{device.Agent} has no parameter '{key}'; it has {string.Join(", ", known.Order())}";
+                return $"{device.Agent} has no parameter '{key}'; valid parameters: {string.Join(", ", known.Order())}";
         }
 
         var given = device.Parameters.Select(pair => pair.Key).Concat(s_given).ToHashSet();
@@ -58,6 +59,6 @@ internal static class FenceMetadata
             )
             .Select(parameter => (string)parameter.Attribute("name")!)
             .FirstOrDefault(name => !given.Contains(name));
-        return missing is null ? null : $"{device.Agent} needs '{missing}'";
+        return missing is null ? null : $"{device.Agent} requires parameter '{missing}'";
     }
 }

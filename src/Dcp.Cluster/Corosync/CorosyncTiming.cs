@@ -17,7 +17,7 @@ internal sealed record CorosyncTiming(int Token, int Consensus)
     internal static CorosyncTiming For(int nodes, int token)
     {
         if (token < LeastToken)
-            throw new ClusterInputException($"token takes {LeastToken} ms or more, not {token}");
+            throw new ClusterInputException($"token must be at least {LeastToken} ms, not {token}");
         return new CorosyncTiming(token, nodes == 2 ? Math.Max(200, token * 2 / 5) : token * 6 / 5);
     }
 }

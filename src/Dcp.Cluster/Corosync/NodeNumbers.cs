@@ -36,7 +36,8 @@ internal static class NodeNumbers
         foreach (var (name, number) in Of(after).OrderBy(node => node.Value))
         {
             if (old.TryGetValue(name, out var known) && known != number)
-                return $"{name} is node {known} of the cluster and would become node {number}: keep the order of the nodes in [cluster]; a new one comes last, and for one that is gone 'node NAME = none' stays in its place";
+                return $"the node ID of {name} would change from {known} to {number}. Keep the order of the nodes in "
+                    + "[cluster]: add new nodes last, and replace a removed node's line with 'node NAME = none'";
         }
 
         return null;

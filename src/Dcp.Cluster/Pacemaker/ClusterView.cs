@@ -89,7 +89,7 @@ internal sealed record ClusterView
         }
         catch (Exception e) when (e is XmlException or NullReferenceException or ArgumentException)
         {
-            throw new ClusterException("crm_mon answered what cannot be read", e);
+            throw new ClusterException("cannot parse the output of crm_mon", e);
         }
     }
 

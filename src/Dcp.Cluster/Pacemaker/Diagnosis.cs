@@ -30,7 +30,7 @@ internal sealed class Diagnosis
         Diagnosis diagnosis = new(view, quorum, hasWatchdog);
         if (view.Coordinator is null && view.Quorum)
         {
-            diagnosis.Add("Pacemaker is starting, or its hosts cannot agree", "dcp cluster status");
+            diagnosis.Add("Pacemaker is starting, or has not elected a coordinator", "dcp cluster status");
             return diagnosis._found;
         }
 
@@ -55,23 +55,26 @@ internal sealed class Diagnosis
         {
             if (_quorum is { LacksDevice: true })
                 Add(
-                    "the quorum device does not answer: the next host that is lost takes all service with it",
-                    "corosync-qdevice-tool -s names it; there: systemctl start corosync-qnetd"
+                    "the quorum device is not responding: one more node failure will stop all service",
+                    "find its host with corosync-qdevice-tool -s, then on that host: systemctl start corosync-qnetd"
                 );
             return;
         }
 
         if (_quorum is { WaitsForAll: true })
             Add(
-                "no quorum, so nothing runs: since this host started it has not seen all others (wait_for_all), which may be serving",
-                "start the others; only if they are off for certain: corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+                "no quorum, so no resources are running: this node has not seen all other nodes since it "
+                    + "started (wait_for_all), and they may be serving clients",
+                "start the other nodes, or only if you are sure that they are powered off: corosync-cmapctl -s "
+                    + "quorum.cancel_wait_for_all u8 1"
             );
         else
             Add(
                 _quorum is { } votes
-                    ? $"no quorum, so nothing runs: {votes.Votes} of {votes.Expected} {(votes.HasDevice ? "votes" : "hosts")} are there, and {votes.Needed} are needed"
-                    : "no quorum, so nothing runs",
-                "start the others, or repair the network between them: corosync-cfgtool -s"
+                    ? $"no quorum, so no resources are running: {votes.Votes} of {votes.Expected} "
+                        + $"{(votes.HasDevice ? "votes" : "nodes")} present, {votes.Needed} needed"
+                    : "no quorum, so no resources are running",
+                "start the other nodes, or repair the network between them: corosync-cfgtool -s"
             );
     }
 
@@ -81,17 +84,17 @@ internal sealed class Diagnosis
         {
             if (node.Unclean && _view.Fencing)
                 Add(
-                    $"{node.Name} is lost and not known to be off: until it is, its addresses go nowhere",
-                    $"see that it is off, then: stonith_admin --confirm {node.Name}"
+                    $"{node.Name} is unclean (lost but not fenced): its VIPs cannot fail over",
+                    $"make sure that it is powered off, then: stonith_admin --confirm {node.Name}"
                 );
             else
-                Add($"{node.Name} is not in the cluster", $"on {node.Name}: systemctl start corosync pacemaker");
+                Add($"{node.Name} is offline", $"on {node.Name}: systemctl start corosync pacemaker");
         }
 
         foreach (var node in _view.Nodes.Where(node => node is { Online: true, IsStarting: true, Unclean: false }))
             Add($"{node.Name} is starting", "dcp cluster status");
         foreach (var node in Online.Where(node => node.IsStandby))
-            Add($"{node.Name} is in standby: nothing runs there", $"crm_standby --node {node.Name} --delete");
+            Add($"{node.Name} is in standby and runs no resources", $"crm_standby --node {node.Name} --delete");
     }
 
     private void FindAddresses()
@@ -102,11 +105,11 @@ internal sealed class Diagnosis
         {
             if (vip.IsDisabled)
                 Add(
-                    $"{vip.Name} is disabled: no host has it",
+                    $"{vip.Name} is disabled, so no node runs it",
                     $"crm_resource --resource {vip.Name} --meta --set-parameter target-role --parameter-value Started"
                 );
             else if (_view.Quorum)
-                Add($"no host has {vip.Name}{Why(vip.Name, null)}", $"crm_resource --cleanup --resource {vip.Name}");
+                Add($"{vip.Name} is stopped{Why(vip.Name, null)}", $"crm_resource --cleanup --resource {vip.Name}");
         }
     }
 
@@ -119,12 +122,12 @@ internal sealed class Diagnosis
             );
             if (!runs && _view.Resources.Any(found => found.IsPooler) && _view.Quorum)
                 Add(
-                    $"dcp does not run on {node.Name}{Why(ResourceNames.Pooler, node.Name)}",
+                    $"dcp is not running on {node.Name}{Why(ResourceNames.Pooler, node.Name)}",
                     $"on {node.Name}: {Check}; then crm_resource --cleanup --resource {ResourceNames.Pooler} --node {node.Name}"
                 );
             else if (runs && node.ReachesDatabase == false)
                 Add(
-                    $"{node.Name} reaches no database",
+                    $"{node.Name} cannot reach any database",
                     $"on {node.Name}: dcp admin --config {Real.ClusterBundle.PoolerFile} SHOW TARGETS"
                 );
         }
@@ -135,8 +138,9 @@ internal sealed class Diagnosis
         if (!_view.Fencing)
         {
             Add(
-                "without fencing a host that is cut off keeps its addresses: two hosts may answer for one, and clients may write through both",
-                "give each host a fence device in [cluster], then: dcp cluster init, dcp cluster apply"
+                "fencing is disabled: an isolated node can keep its VIPs, so two nodes may hold the same "
+                    + "address and clients may write through both",
+                "add a fence device for each node to [cluster], then: dcp cluster init, dcp cluster apply"
             );
             return;
         }
@@ -155,13 +159,14 @@ internal sealed class Diagnosis
                 && _view.Quorum
             )
                 Add(
-                    $"{node.Name} cannot be powered off, so its loss would stop its addresses{Why(device, null)}",
+                    $"{node.Name} cannot be fenced, so its VIPs would not fail over{Why(device, null)}",
                     $"repair {device}, then: crm_resource --cleanup --resource {device}"
                 );
             else if (_view.LastFencingFailed(node.Name))
                 Add(
-                    $"the last attempt to power {node.Name} off failed",
-                    $"repair {device}, then try it: stonith_admin --reboot {node.Name}; to forget it: stonith_admin --cleanup --history {node.Name}"
+                    $"the last attempt to fence {node.Name} failed",
+                    $"repair {device}, then test it: stonith_admin --reboot {node.Name}; to clear the history: "
+                        + $"stonith_admin --cleanup --history {node.Name}"
                 );
         }
     }
@@ -170,13 +175,13 @@ internal sealed class Diagnosis
     {
         foreach (var node in Online.Where(node => node.Files == HostReport.Unusable))
             Add(
-                $"dcp's configuration on {node.Name} cannot be used: dcp runs on, but would not start again",
+                $"dcp's configuration on {node.Name} is invalid: dcp keeps running, but would fail to restart",
                 $"on {node.Name}: {Check}"
             );
         foreach (var node in Online.Where(node => node.Port == "0"))
-            Add($"dcp on {node.Name} lacks something that its clients need", $"on {node.Name}: {Check}");
-        Compare("dcp listens at different ports", node => node.Port is "0" ? null : node.Port);
-        Compare("dcp's files differ", node => node.Files is HostReport.Unusable ? null : node.Files);
+            Add($"dcp on {node.Name} is not ready to serve clients", $"on {node.Name}: {Check}");
+        Compare("dcp listens on different ports", node => node.Port is "0" ? null : node.Port);
+        Compare("dcp's configuration files differ", node => node.Files is HostReport.Unusable ? null : node.Files);
     }
 
     private void Compare(string what, Func<NodeView, string?> value)
@@ -185,7 +190,7 @@ internal sealed class Diagnosis
         if (said.Select(value).Distinct().Count() > 1)
             Add(
                 $"{what}: {string.Join(", ", said.Select(node => $"{node.Name} {value(node)}"))}",
-                "on the host that is wrong: dcp cluster join BUNDLE"
+                "on the misconfigured node: dcp cluster join BUNDLE"
             );
     }
 
@@ -202,7 +207,7 @@ internal sealed class Diagnosis
     private void FindSettings()
     {
         if (_view.Maintenance)
-            Add("maintenance mode: nothing is watched, moved or started again", "dcp cluster maintenance off");
+            Add("maintenance mode: resources are not monitored, moved or restarted", "dcp cluster maintenance off");
     }
 
     private string Why(string resource, string? node) =>

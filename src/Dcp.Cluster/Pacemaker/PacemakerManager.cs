@@ -39,7 +39,7 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
     private static ManagedAddress Address(ClusterView view, string name, string address) =>
         view.Resources.FirstOrDefault(found => found.Name == name) switch
         {
-            null => new ManagedAddress(name, address, null, "not in the cluster"),
+            null => new ManagedAddress(name, address, null, "not configured in Pacemaker"),
             { Failed: true } failed => new ManagedAddress(
                 name,
                 address,
@@ -52,7 +52,7 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
                 null,
                 pending.ToLowerInvariant()
             ),
-            { Active: false } => new ManagedAddress(name, address, null, "held by no node"),
+            { Active: false } => new ManagedAddress(name, address, null, "not running on any node"),
             _ => new ManagedAddress(name, address, view.HostOf(name), ""),
         };
 }

@@ -25,7 +25,8 @@ internal static class AddressCheck
                 !isMember && Networks.InterfaceWith(found => found.Address.Equals(address), orLoopback: true) is { } own
             )
                 throw new ClusterInputException(
-                    $"{address} is on this host's {own} already, but not by Pacemaker; 'ip address del {address}/{prefix} dev {own}' takes it away"
+                    $"{address} is already configured on {own}, outside Pacemaker; remove it with 'ip address "
+                        + $"del {address}/{prefix} dev {own}'"
                 );
             isServed |= await AskAsync(bundle, address, Device(address, prefix, nic)).ConfigureAwait(false);
         }
@@ -46,7 +47,7 @@ internal static class AddressCheck
             members.UnionWith(await Neighbours.OwnersAsync(device, member).ConfigureAwait(false));
         if (holders.FirstOrDefault(holder => !members.Contains(holder)) is { } stranger)
             throw new ClusterInputException(
-                $"{address} is in use: {Pretty(stranger)} answers for it on {device}, and that is no host of the cluster"
+                $"{address} is in use by {Pretty(stranger)} on {device}, which is not a cluster node"
             );
         return true;
     }
@@ -56,13 +57,14 @@ internal static class AddressCheck
         if (nic is null)
             return Networks.InterfaceIn(address)
                 ?? throw new ClusterInputException(
-                    $"vip {address}/{prefix}: no interface of this host has an address in that network; name one behind the address"
+                    $"vip {address}/{prefix}: no interface on this node has an address in that subnet; add the "
+                        + "interface name after the address"
                 );
         string[] present = [.. NetworkInterface.GetAllNetworkInterfaces().Select(found => found.Name)];
         return present.Contains(nic)
             ? nic
             : throw new ClusterInputException(
-                $"vip {address}: this host has no interface '{nic}'; there are {string.Join(", ", present)}"
+                $"vip {address}: this node has no interface '{nic}'; available: {string.Join(", ", present)}"
             );
     }
 

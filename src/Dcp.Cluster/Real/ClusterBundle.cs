@@ -102,18 +102,18 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new ClusterInputException($"{path}: no such file; 'dcp cluster init' writes it", e);
+            throw new ClusterInputException($"{path}: no such file; create it with 'dcp cluster init'", e);
         }
         catch (Exception e) when (e is EndOfStreamException or InvalidDataException)
         {
             throw new ClusterInputException(
-                $"{path} is no bundle of 'dcp cluster init': it is no tar archive, or not a whole one",
+                $"{path} is not a bundle from 'dcp cluster init': it is truncated or not a tar archive",
                 e
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ClusterInputException($"{path} cannot be read as a bundle: {e.Message}", e);
+            throw new ClusterInputException($"cannot read bundle {path}: {e.Message}", e);
         }
 
         string[] missing =
@@ -124,7 +124,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         ];
         if (missing.Length > 0)
             throw new ClusterInputException(
-                $"{path} is no bundle of 'dcp cluster init': {string.Join(", ", missing)} not in it"
+                $"{path} is not a bundle from 'dcp cluster init': missing {string.Join(", ", missing)}"
             );
         if (files[KeyName].Length != Corosync.AuthKey.Length)
             throw new ClusterInputException(
@@ -134,7 +134,8 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         return bundle.Digest() == Text(DigestName)
             ? bundle
             : throw new ClusterInputException(
-                $"{path} is damaged, or was changed by hand: its parts are not those that 'dcp cluster init' wrote. Copy it again, or run init again"
+                $"{path} is damaged or was edited: its checksum does not match. Copy it again, or rerun 'dcp "
+                    + "cluster init'"
             );
 
         string Text(string name) => Encoding.UTF8.GetString(files[name]);

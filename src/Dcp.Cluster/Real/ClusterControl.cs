@@ -18,16 +18,16 @@ internal static class ClusterControl
         string[] command = ["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"];
         if (!Tool.IsInstalled(command[0]))
             throw new ClusterException(
-                "Pacemaker is not installed on this host. 'dcp cluster join' installs nothing: "
-                    + "docs/high-availability.md has the packages"
+                "Pacemaker is not installed on this node, and 'dcp cluster join' does not install it. "
+                    + "See docs/high-availability.md for the required packages"
             );
         var result = await Tool.RunAsync(command, Tool.DefaultLimit).ConfigureAwait(false);
         if (result.Ok)
             return ClusterView.Parse(result.Output);
         throw new ClusterException(
             result.Code == NotConnected || result.Complaint.Contains("Connection refused", StringComparison.Ordinal)
-                ? "Pacemaker does not run on this host; 'dcp cluster join' makes it a member, and 'systemctl "
-                    + "start pacemaker' starts what was stopped"
+                ? "Pacemaker is not running on this node; join the cluster with 'dcp cluster join', or run 'systemctl "
+                    + "start pacemaker' if the node is already a member"
                 : $"crm_mon: {result.Complaint}"
         );
     }
@@ -37,7 +37,7 @@ internal static class ClusterControl
     {
         StringBuilder text = new();
         foreach (var finding in findings)
-            text.Append($"WRONG: {finding.Text} | {finding.Command}\n");
+            text.Append($"PROBLEM: {finding.Text} | {finding.Command}\n");
         var fencing =
             view.Coordinator is null ? "-"
             : view.Fencing ? "on"
@@ -51,7 +51,7 @@ internal static class ClusterControl
                 .Select(resource => resource.Name.Split(':')[0] + (resource.Failed ? " (FAILED)" : ""));
             var database = node.ReachesDatabase switch
             {
-                true => "database reached",
+                true => "database reachable",
                 false => "DATABASE UNREACHABLE",
                 null => "database unknown",
             };
@@ -74,12 +74,12 @@ internal static class ClusterControl
             var known = view
                 .Resources.Select(resource => resource.Name)
                 .Where(name => name.StartsWith("vip", StringComparison.Ordinal));
-            throw new ClusterInputException($"no address '{vip}'; there are {string.Join(", ", known)}");
+            throw new ClusterInputException($"unknown VIP '{vip}'; available: {string.Join(", ", known)}");
         }
 
         var from = view.HostOf(vip);
         to ??= BestHost(from, view)
-            ?? throw new ClusterException("no other host can take it; 'dcp cluster status' says why");
+            ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
         if (from == to)
             return;
         if (WhyNotTo(to, view) is { } why)
@@ -117,13 +117,13 @@ internal static class ClusterControl
     internal static string? WhyNotTo(string host, ClusterView view) =>
         view.Nodes.FirstOrDefault(node => node.Name == host) switch
         {
-            null => $"no host '{host}'; there are {string.Join(", ", view.Nodes.Select(node => node.Name))}",
+            null => $"unknown node '{host}'; available: {string.Join(", ", view.Nodes.Select(node => node.Name))}",
             _ when view.Maintenance =>
-                "in maintenance mode Pacemaker moves nothing; first 'dcp cluster maintenance off'",
+                "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
             { Online: false } => $"{host} is not online",
-            { IsStandby: true } => $"{host} is in standby, and takes nothing",
+            { IsStandby: true } => $"{host} is in standby and cannot run resources",
             _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.Active) =>
-                $"dcp does not run on {host}",
+                $"dcp is not running on {host}",
             _ => null,
         };
 

@@ -79,10 +79,11 @@ internal static class ClusterDaemons
         if (!bundle.HasQuorumDevice)
             return;
         if (!File.Exists(QuorumDeviceProgram))
-            throw new ClusterInputException($"qnetd needs {QuorumDeviceProgram} (package corosync-qdevice)");
+            throw new ClusterInputException($"qnetd requires {QuorumDeviceProgram} (package corosync-qdevice)");
         if (bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal) && !File.Exists(Certificates))
             throw new ClusterInputException(
-                $"qnetd with tls needs certificates ({Certificates}): 'corosync-qdevice-net-certutil -Q' makes them for all hosts"
+                $"qnetd with tls requires certificates ({Certificates}); create them for all nodes with "
+                    + "'corosync-qdevice-net-certutil -Q'"
             );
     }
 

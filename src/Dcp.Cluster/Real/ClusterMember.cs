@@ -42,7 +42,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             );
         if (ForeignCluster(bundle) is { } other)
             throw new ClusterInputException(
-                $"this host is a member of cluster '{other}' ({Conf}); 'dcp cluster leave' ends that"
+                $"this host is already a member of cluster '{other}' ({Conf}); run 'dcp cluster leave' first"
             );
         CheckPooler(bundle);
         var isRunning = await ClusterDaemons.AreRunningAsync().ConfigureAwait(false);
@@ -94,7 +94,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             await MemberChange.ForgetAsync(bundle, node, cancellation).ConfigureAwait(false);
         return
         [
-            $"this host is {node}",
+            $"this host is node {node}",
             .. files.Changed.Select(path => $"wrote {path}"),
             daemons.Told,
             .. await CompleteAsync(bundle, files, cancellation).ConfigureAwait(false),
@@ -146,7 +146,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             told.AddRange(await ReloadAsync().ConfigureAwait(false));
         told.AddRange(await MissingAsync(bundle, cancellation).ConfigureAwait(false));
         if (await CibChange.FillAsync(bundle, cancellation).ConfigureAwait(false))
-            told.Add("the cluster had no resources: it has the bundle's now");
+            told.Add("the cluster had no resources; created them from the bundle");
         return told;
     }
 
@@ -162,7 +162,8 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             return false;
         if (!IsOwn(bundle) && !text.Contains($"\"{ResourceNames.Clone}\"", StringComparison.Ordinal))
             throw new ClusterInputException(
-                $"Pacemaker has resources here that are not dcp's ({cibFile}); stop it and move that file away, if they are not needed"
+                $"Pacemaker on this node has resources that dcp did not create ({cibFile}); if you do not need "
+                    + "them, stop Pacemaker and move that file away"
             );
         return true;
     }
@@ -187,7 +188,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         var wrong = problems.Where(problem => problem.Severity >= ProblemSeverity.Fault).ToArray();
         if (config is null || wrong.Length > 0)
             throw new ClusterInputException(
-                $"dcp would not start whole on this host: {string.Join("; ", wrong.AsEnumerable())}"
+                $"dcp's configuration has problems on this node: {string.Join("; ", wrong.AsEnumerable())}"
             );
     }
 
@@ -197,13 +198,14 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         if (ManagedPooler.Find() is not { Socket: { } socket } record)
             return [];
         if (await new PoolerEndPoint(socket).AskAsync("RELOAD", s_meetLimit).ConfigureAwait(false) is { } problem)
-            return [$"dcp has not reloaded: {problem}"];
+            return [$"could not reload dcp: {problem}"];
         var file = PoolerFile.Read(ClusterBundle.PoolerFile, isForStart: false);
         return record.Port == file.Port
-            ? ["dcp has reloaded"]
+            ? ["reloaded dcp"]
             :
             [
-                $"dcp has reloaded, and listens at port {record.Port} until it restarts: 'dcp cluster restart' on this host",
+                $"reloaded dcp; it keeps listening on port {record.Port} until you run 'dcp cluster restart' on "
+                    + "this node",
             ];
     }
 
@@ -225,7 +227,9 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             return [];
         return
         [
-            $"{online} of {bundle.Members.Count} hosts are there so far: 'dcp cluster join' on the others too. One that has joined and is not counted has another key, or is not reached (UDP 5405 to 5412)",
+            $"{online} of {bundle.Members.Count} nodes are online so far; run 'dcp cluster join' on the others. "
+                + "If a node has joined but is not counted, it has a different key or is unreachable (UDP 5405 to "
+                + "5412)",
         ];
     }
 
@@ -238,8 +242,11 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         if (!hasMet)
             throw new ClusterException(
                 isMember
-                    ? "with this bundle no other host is seen, although one was before: it has another key or other addresses than they have. All is as it was"
-                    : "the cluster serves already, but its hosts do not know this one: first 'dcp cluster join' with this bundle on each of them. If that is done, they have another key, or are not reached. All is as it was"
+                    ? "this bundle cuts the node off from the others: its key or addresses differ from theirs. "
+                        + "All changes were rolled back"
+                    : "the cluster is already running, but its nodes do not know this one; run 'dcp cluster "
+                        + "join' with this bundle on each of them first. If you already did, they have a different "
+                        + "key or are unreachable. All changes were rolled back"
             );
     }
 
@@ -263,7 +270,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         // A configuration that dcp has not written belongs to another cluster, or is the distribution's example.
         if (!File.Exists(LastAgent))
             throw new ClusterInputException(
-                $"'dcp cluster join' has not made this host a member ({LastAgent} is missing): there is nothing to leave"
+                $"this host did not join with 'dcp cluster join' ({LastAgent} is missing), so there is nothing to leave"
             );
         await ClusterDaemons.StopAsync().ConfigureAwait(false);
         Watchdog.Forget();
@@ -287,11 +294,11 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     {
         if (!File.Exists(Conf))
             throw new ClusterInputException(
-                $"this host is in no cluster ({Conf} is missing); 'dcp cluster join' makes it a member"
+                $"this host is not in a cluster ({Conf} is missing); run 'dcp cluster join' first"
             );
         if (ForeignCluster(bundle) is { } other)
             throw new ClusterInputException(
-                $"this host is a member of cluster '{other}', and the bundle is of '{NameIn(bundle.CorosyncConf)}'"
+                $"this host is a member of cluster '{other}', but the bundle is for '{NameIn(bundle.CorosyncConf)}'"
             );
     }
 

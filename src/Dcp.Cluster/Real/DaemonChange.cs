@@ -15,8 +15,8 @@ internal sealed class DaemonChange(bool wereRunning)
 
     internal string Told =>
         _hasStarted ? "started Corosync and Pacemaker"
-        : _hasReloaded ? "Corosync has taken up its file; nothing was restarted"
-        : "Corosync and Pacemaker run already";
+        : _hasReloaded ? "reloaded Corosync's configuration; nothing was restarted"
+        : "Corosync and Pacemaker are already running";
 
     internal async Task StopAsync()
     {

@@ -33,7 +33,9 @@ internal static class MemberChange
             isMissing.RemoveAll(Devices(await ResourcesAsync().ConfigureAwait(false)).Contains);
         if (isMissing.Count > 0)
             throw new ClusterInputException(
-                $"first 'dcp cluster apply' with this bundle, on one host: the cluster has no {string.Join(", ", isMissing)} yet, and stops everything when a host that it cannot fence is lost"
+                "run 'dcp cluster apply' with this bundle on one node first: the cluster has no "
+                    + $"{string.Join(", ", isMissing)} yet, and losing a node that cannot be fenced would stop "
+                    + "everything"
             );
         return gone.Count > 0;
     }
@@ -50,11 +52,13 @@ internal static class MemberChange
         {
             if (node.Online)
                 throw new ClusterInputException(
-                    $"{node.Name} is not in the bundle, but still a member: first 'dcp cluster leave' on {node.Name}"
+                    $"{node.Name} is not in the bundle but is still a member; run 'dcp cluster leave' on "
+                        + $"{node.Name} first"
                 );
             if (node.Unclean)
                 throw new ClusterInputException(
-                    $"{node.Name} is lost, and not known to be off. See that it is, then: stonith_admin --confirm {node.Name}"
+                    $"{node.Name} is unclean (lost but not fenced). Make sure that it is powered off, then run: "
+                        + $"stonith_admin --confirm {node.Name}"
                 );
         }
     }
@@ -96,7 +100,7 @@ internal static class MemberChange
         ClusterView? view = null;
         return await Polling.UntilAsync(IsBackAsync, s_backLimit, cancellation).ConfigureAwait(false)
             ? view!
-            : throw new ClusterException("Pacemaker was restarted, and does not find the cluster again");
+            : throw new ClusterException("Pacemaker did not rejoin the cluster after its restart");
 
         async Task<bool> IsBackAsync()
         {

@@ -22,7 +22,8 @@ internal static class Membership
         var present = ClusterMember.NameIn(File.ReadAllText(conf)) ?? "";
         if (present != OwnName(pooler) && !RunsDcp(cib))
             throw new ClusterInputException(
-                $"this host is in cluster '{present}' ({conf}), which is not the one of {pooler}: there is nothing to leave"
+                $"this host is in cluster '{present}' ({conf}), which is not the cluster in {pooler}, so there "
+                    + "is nothing to leave"
             );
     }
 

@@ -20,14 +20,14 @@ internal static class PoolerRestart
         var node = (await Tool.OutputAsync(["crm_node", "--name"], cancellation).ConfigureAwait(false)).Trim();
         if (view.Maintenance)
             throw new ClusterInputException(
-                "in maintenance mode Pacemaker starts nothing; first 'dcp cluster maintenance off'"
+                "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
             );
         if (
             !view.Resources.Any(found =>
                 found.IsPooler && found.Node != node && found is { Active: true, Failed: false }
             )
         )
-            throw new ClusterInputException("dcp runs on no other host, so no host would serve in the meantime");
+            throw new ClusterInputException("dcp is not running on any other node, so a restart would cause an outage");
 
         List<string> command = ["crm_resource", "--resource", ResourceNames.Clone, "--node", node];
         await Tool.OutputAsync([.. command, "--ban"], cancellation).ConfigureAwait(false);
@@ -48,7 +48,8 @@ internal static class PoolerRestart
     {
         if (!await Polling.UntilAsync(IsSoAsync, s_limit, cancellation).ConfigureAwait(false))
             throw new ClusterException(
-                $"dcp did not {(runs ? "start" : "end")} on {node} within {s_limit.TotalMinutes} minutes; 'dcp cluster status' says more"
+                $"dcp did not {(runs ? "start" : "stop")} on {node} within {s_limit.TotalMinutes} minutes; see "
+                    + "'dcp cluster status'"
             );
 
         async Task<bool> IsSoAsync()

@@ -36,14 +36,16 @@ internal static class Watchdog
         if (bundle.WatchdogSeconds is null)
             return;
         if (!File.Exists(Program))
-            throw new ClusterInputException($"fence = watchdog needs {Program} (package sbd)");
+            throw new ClusterInputException($"fence = watchdog requires {Program} (package sbd)");
         if (!File.Exists(Device))
             throw new ClusterInputException(
-                $"fence = watchdog needs {Device}: load the driver of the host's watchdog, or softdog where it has none (modprobe softdog)"
+                $"fence = watchdog requires {Device}; load the driver for the hardware watchdog, or run "
+                    + "'modprobe softdog' if there is none"
             );
         if (isRunning && !await IsRunningAsync().ConfigureAwait(false))
             throw new ClusterInputException(
-                "fence = watchdog begins with the cluster, and this one runs without: 'dcp cluster leave' on all hosts, then 'dcp cluster join'"
+                "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
+                    + "nodes, then 'dcp cluster join'"
             );
     }
 

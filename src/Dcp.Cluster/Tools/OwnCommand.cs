@@ -37,7 +37,7 @@ internal static class OwnCommand
 
     private static string[] Find()
     {
-        var program = Environment.ProcessPath ?? throw new ClusterException("this program's own file is not known");
+        var program = Environment.ProcessPath ?? throw new ClusterException("cannot find the path of the dcp binary");
         return Path.GetFileNameWithoutExtension(program) == "dotnet"
             ? [program, Path.Combine(AppContext.BaseDirectory, "dcp.dll")]
             : [program];

@@ -11,7 +11,7 @@ internal sealed record ToolResult(int Code, string Output, string Error)
 
     /// <summary>The last line that it wrote to stderr, or to stdout, or else its exit code.</summary>
     internal string Complaint =>
-        Code == TimedOut ? "no answer in time" : Last(Error) ?? Last(Output) ?? $"exit code {Code}";
+        Code == TimedOut ? "timed out" : Last(Error) ?? Last(Output) ?? $"exit code {Code}";
 
     private static string? Last(string text) =>
         text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();

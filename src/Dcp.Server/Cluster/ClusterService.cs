@@ -34,7 +34,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly HashSet<(GroupMember, string)> _complained = [];
     private (IReadOnlyList<string> Names, long Since)? _change;
     private bool _isStarted;
-    private string? _problem = "not in contact yet";
+    private string? _problem = "not connected to corosync yet";
     private volatile IReadOnlyList<NodeStatus> _nodeRows = [];
     private volatile IReadOnlyList<BudgetStatus> _budgetRows = [];
     private volatile int _quorum = NoContact;
@@ -90,9 +90,9 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     {
         if (!_nodes.IsNode(node))
         {
-            _problem = $"corosync calls this host node {node}, and [cluster] has no such node";
+            _problem = $"this host has corosync node ID {node}, which is not in [cluster]";
             _book.Lost();
-            _log.Error($"cluster: {_problem}: it takes no part");
+            _log.Error($"cluster: {_problem}; not joining the other nodes");
             Publish();
             return;
         }
@@ -123,8 +123,9 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                 if (isQuorate != _book.IsQuorate)
                     _log.Note(
                         isQuorate
-                            ? "cluster: this part has quorum"
-                            : "cluster: this part has no quorum: limits of scope=cluster go down to what is guaranteed"
+                            ? "cluster: this partition has quorum"
+                            : "cluster: this partition has no quorum; limits with scope=cluster drop to the "
+                                + "guaranteed share"
                     );
                 _book.SetQuorate(isQuorate);
                 break;
@@ -139,7 +140,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     void IGroupHandler.Lost(string why)
     {
         if (_problem != why)
-            _log.Warn($"cluster: {why}; this node continues alone, with what is guaranteed, and tries again");
+            _log.Warn($"cluster: {why}; this node continues alone with its guaranteed share and keeps retrying");
         _problem = why;
         _nodes.Configure([]);
         _cancels.Configure([]);
@@ -164,7 +165,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private void Adopt(IReadOnlyList<string> names)
     {
         _change = null;
-        _log.Note("cluster: the nodes of [cluster] have changed, joining the others again");
+        _log.Note("cluster: the node list in [cluster] changed, rejoining");
         _nodes.Adopt(names);
         _book.Adopt(_nodes.Numbers);
         _link.Rejoin();
@@ -178,7 +179,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         if (GroupCodec.Decode(message.Bytes, out var problem) is not { } said)
         {
             if (_complained.Count < 100 && _complained.Add((from, problem)))
-                _log.Warn($"cluster: {_nodes.NameOf(from.Node)} sent {problem}: passed over");
+                _log.Warn($"cluster: {_nodes.NameOf(from.Node)} sent {problem}; ignoring it");
             return;
         }
 
@@ -188,7 +189,8 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                 _nodes.Receive(from, hello);
                 if (_nodes.IsMismatched && !_book.IsMismatched)
                     _log.Error(
-                        $"cluster: {_nodes.NameOf(from.Node)} has other nodes in its [cluster]: nothing is shared until they are the same"
+                        $"cluster: {_nodes.NameOf(from.Node)} has a different node list in [cluster]; limits "
+                            + "are not shared until the lists match"
                     );
                 _book.IsMismatched = _nodes.IsMismatched;
                 break;

@@ -73,7 +73,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
                     .Select(answer => answer.Key)
                     .ToList()
             )
-                given.Answers[gone] = (false, "left before it answered");
+                given.Answers[gone] = (false, "left the cluster before responding");
             given.Look();
         }
     }
@@ -90,7 +90,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     /// <summary>Handles a command from any node, including this one. On the group's thread.</summary>
     internal void Receive(string from, CommandGiven given)
     {
-        control.Host.Log.Note($"{given.Text} for all nodes, given on {from}");
+        control.Host.Log.Note($"{given.Text} issued for all nodes on {from}");
         _ = control.Host.Log.WatchAsync(RunHereAsync(given), given.Text);
     }
 
@@ -107,9 +107,9 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         var name = nodes.NameOf(node);
         var found = given.Answers.FirstOrDefault(answer => answer.Key.Node == node);
         if (found.Key.Node != node)
-            return new NodeAnswer(name, false, "not in contact");
+            return new NodeAnswer(name, false, "not reachable");
         return found.Value is { } said
             ? new NodeAnswer(name, said.Ok, said.Text)
-            : new NodeAnswer(name, false, "no answer in time");
+            : new NodeAnswer(name, false, "timed out");
     }
 }

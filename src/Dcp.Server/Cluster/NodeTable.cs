@@ -61,7 +61,7 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
                     "member",
                     member.Process,
                     "",
-                    "no node of this configuration"
+                    "not listed in [cluster]"
                 ))
         );
         return rows;
@@ -77,8 +77,8 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
             return new NodeStatus(name, node, book.KnowledgeOf(node).IsOff ? "off" : "absent", 0, "", "");
         _hellos.TryGetValue(here[0], out var hello);
         var detail =
-            here.Count > 1 ? "more than one dcp runs there"
-            : hello is not null && hello.Layout != Layout ? "its configuration has other nodes"
+            here.Count > 1 ? "more than one dcp process is running"
+            : hello is not null && hello.Layout != Layout ? "its node list in [cluster] differs"
             : node == book.Own && !book.IsQuorate ? "no quorum"
             : "";
         return new NodeStatus(

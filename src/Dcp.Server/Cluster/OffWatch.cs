@@ -57,7 +57,7 @@ internal sealed class OffWatch(
         {
             if (!off.Contains(nodes.NameOf(node)))
                 continue;
-            log.Note($"cluster: {nodes.NameOf(node)} is off: what it had is free");
+            log.Note($"cluster: {nodes.NameOf(node)} is powered off; its share of the limits is released");
             book.ReportOff(node, view);
         }
     }

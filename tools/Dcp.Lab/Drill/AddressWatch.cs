@@ -3,8 +3,8 @@ using Dcp.Cluster.Agents;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Repeatedly asks the network which host has the address. Each question reaches every host, so two answers to one
-/// question mean that two hosts use the address. Any thread.
+/// Repeatedly sends ARP requests for the VIP. Each request reaches every host, so two replies to one request mean that
+/// two hosts hold the address. Any thread.
 /// </summary>
 internal sealed class AddressWatch(TimeProvider clock)
 {

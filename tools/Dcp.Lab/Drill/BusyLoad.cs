@@ -3,7 +3,7 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Processes that only use CPU time, to test a cluster on a busy machine. They end with the drill, or with the lab.
+/// Processes that only burn CPU time, to test a cluster on a busy machine. They exit with the drill or the lab.
 /// </summary>
 internal sealed class BusyLoad : IAsyncDisposable
 {
@@ -11,7 +11,7 @@ internal sealed class BusyLoad : IAsyncDisposable
 
     internal int Count => _processes.Count;
 
-    /// <summary>Outside of all hosts.</summary>
+    /// <summary>Starts the processes outside the lab's hosts.</summary>
     internal static async Task<BusyLoad> StartAsync(LabDirectory lab, int count)
     {
         BusyLoad load = new();
@@ -19,7 +19,7 @@ internal sealed class BusyLoad : IAsyncDisposable
         return load;
     }
 
-    /// <summary>In each host, as many as the machine has cores.</summary>
+    /// <summary>Starts one process per core in each host.</summary>
     internal static async Task<BusyLoad> StartInAsync(LabHosts hosts)
     {
         BusyLoad load = new();
@@ -30,7 +30,7 @@ internal sealed class BusyLoad : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        // Each leads a session of its own, so what runs inside of a host ends with it.
+        // Each process leads its own session, and those inside a host die with that host.
         foreach (var pid in _processes)
             ProcessSignal.Send(-pid, ProcessSignal.Kill);
         return ValueTask.CompletedTask;

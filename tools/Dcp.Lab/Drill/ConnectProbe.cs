@@ -17,7 +17,7 @@ internal sealed class ConnectProbe(TimeProvider clock)
     private long _lastSuccess;
     private long _longestGap;
 
-    /// <summary>Since <see cref="Begin"/>.</summary>
+    /// <summary>Counted since <see cref="Begin"/>.</summary>
     internal int Successes { get; private set; }
 
     internal int Failures { get; private set; }
@@ -33,7 +33,7 @@ internal sealed class ConnectProbe(TimeProvider clock)
         }
     }
 
-    /// <summary>Longest time between two successes, or since the last.</summary>
+    /// <summary>The longest gap between two successes, or since the last one.</summary>
     internal TimeSpan LongestGap
     {
         get
@@ -46,7 +46,7 @@ internal sealed class ConnectProbe(TimeProvider clock)
         }
     }
 
-    /// <param name="patience">Time limit for each attempt.</param>
+    /// <param name="patience">The timeout for each attempt.</param>
     internal void Begin(TimeSpan patience)
     {
         lock (_gate)

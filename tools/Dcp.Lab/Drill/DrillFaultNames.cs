@@ -26,5 +26,5 @@ internal static class DrillFaultNames
     internal static DrillFault Parse(string name) =>
         s_names.FirstOrDefault(pair => pair.Value == name) is { Value: not null } found
             ? found.Key
-            : throw new ClusterInputException($"no fault '{name}'; there are {string.Join(", ", All)}");
+            : throw new ClusterInputException($"unknown fault '{name}'; available: {string.Join(", ", All)}");
 }

@@ -5,24 +5,24 @@ internal sealed record DrillPlan
 {
     internal static readonly TimeSpan DefaultPatience = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>One after the other, again and again, until there were <see cref="Total"/>.</summary>
+    /// <summary>The faults to inject in rotation, until <see cref="Total"/> is reached.</summary>
     public required IReadOnlyList<DrillFault> Faults { get; init; }
 
     public required int Total { get; init; }
 
-    /// <summary>Time limit for a client's connection attempt.</summary>
+    /// <summary>The timeout for a client's connection attempt.</summary>
     public TimeSpan Patience { get; init; } = DefaultPatience;
 
     /// <summary>Number of additional processes that only use CPU time.</summary>
     public int Load { get; init; }
 }
 
-/// <summary>Faults that a drill can cause on the host that holds the address.</summary>
+/// <summary>Faults that a drill can inject on the host that holds the VIP.</summary>
 internal enum DrillFault
 {
     Move,
 
-    /// <summary>By <c>dcp cluster restart</c>, as for an upgrade.</summary>
+    /// <summary>A restart with <c>dcp cluster restart</c>, as in an upgrade.</summary>
     DcpRestarted,
     DcpKilled,
     DcpFrozen,

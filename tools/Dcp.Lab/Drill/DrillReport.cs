@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>A whole drill.</summary>
+/// <summary>The results of a drill.</summary>
 internal sealed record DrillReport(
     int Nodes,
     int TokenMs,
@@ -20,9 +20,9 @@ internal sealed record DrillReport(
         StringBuilder text = new();
         text.Append(
             CultureInfo.InvariantCulture,
-            $"{Nodes} hosts, token {TokenMs} ms, {Load} busy processes beside it; outages in ms\n"
+            $"{Nodes} hosts, token {TokenMs} ms, {Load} background load processes; outages in ms\n"
         );
-        text.Append("fault                  rounds      min   median      max  tx failed  rows lost  double answers\n");
+        text.Append("fault                  rounds      min   median      max  tx failed  rows lost  duplicate ARPs\n");
         foreach (var line in Summary)
         {
             text.Append(

@@ -1,15 +1,15 @@
 namespace Dcp.Lab.Drill;
 
-/// <summary>One fault, from a healthy cluster to a healthy cluster.</summary>
+/// <summary>The result of one fault, from injection to recovery.</summary>
 internal sealed record DrillRound
 {
-    /// <summary>As on the command line.</summary>
+    /// <summary>The name of the fault on the command line.</summary>
     public required string Fault { get; init; }
 
-    /// <summary>The host that it was done to.</summary>
+    /// <summary>The host on which the fault was injected.</summary>
     public required string Host { get; init; }
 
-    /// <summary>Longest time without a successful connect.</summary>
+    /// <summary>The longest time without a successful connection.</summary>
     public required double OutageMs { get; init; }
 
     public required int Committed { get; init; }
@@ -24,9 +24,9 @@ internal sealed record DrillRound
 
     public required int Fencings { get; init; }
 
-    /// <summary>Broken guarantees, in words; empty if there are none.</summary>
+    /// <summary>Descriptions of the violated guarantees; empty if there are none.</summary>
     public required IReadOnlyList<string> Violations { get; init; }
 
-    /// <summary>The cluster was well again at the end; otherwise the drill ends here.</summary>
+    /// <summary>True if the cluster recovered. Otherwise the drill stops after this round.</summary>
     public bool IsMended { get; init; } = true;
 }

@@ -5,9 +5,9 @@ using Dcp.Cluster.Tools;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Causes faults on the host that holds the address, one after the other, each from a settled cluster to a settled
-/// cluster, and checks the results of the clients. Times are reported but have no limits, because they depend on the
-/// machine's load.
+/// Injects faults one at a time on the host that holds the VIP, and checks what the clients observed. The cluster must
+/// be stable before and after each fault. Times are reported but not checked, because they depend on the machine's
+/// load.
 /// </summary>
 internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvider clock)
 {
@@ -18,8 +18,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_mortal = TimeSpan.FromSeconds(5);
 
-    // In a planned move nothing is lost, so a client that gives up early would only hide what became of its
-    // transaction.
+    // A switchover loses nothing, so a client that timed out early would only hide the outcome of its transaction.
     private static readonly TimeSpan s_unhurried = TimeSpan.FromSeconds(60);
 
     private readonly LabFaults _faults = new(hosts);
@@ -27,12 +26,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     private TimeSpan _patience = DrillPlan.DefaultPatience;
     private int _load;
 
-    /// <summary>The rounds that are over.</summary>
+    /// <summary>The completed rounds.</summary>
     internal DrillReport Report => new(hosts.Info.Nodes, hosts.Info.TokenMs, _load, DrillSummary.Of(_rounds), _rounds);
 
     /// <summary>
-    /// Time during which fencing is refused: longer than detection takes, so that a forbidden takeover would happen in
-    /// it.
+    /// The time during which fencing is refused. It is longer than failure detection takes, so an unsafe failover would
+    /// happen within it.
     /// </summary>
     private TimeSpan Refusal =>
         CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).Detection + TimeSpan.FromSeconds(8);
@@ -99,13 +98,13 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
             RowsLost = end.RowsLost,
             DoubleAnswers = end.DoubleAnswers,
             Fencings = fencings.Count,
-            // What came of it stands behind its reason.
+            // List causes before their consequences.
             Violations = [.. violations, .. failures],
             IsMended = isMended,
         };
     }
 
-    /// <summary>False: it failed, which is a finding of the drill and not its end.</summary>
+    /// <summary>Returns false if the step fails. The failure is recorded, and the drill continues.</summary>
     private static async Task<bool> TryAsync(Func<Task> step, List<string> failures)
     {
         try
@@ -120,12 +119,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
         }
     }
 
-    /// <summary>
-    /// The cluster does not get over the fault by itself: what its fence agent should have done is done by hand.
-    /// </summary>
+    /// <summary>Does the fence agent's job when the cluster cannot recover from the fault by itself.</summary>
     private async Task MendAsync(LabHost host, CancellationToken cancellation)
     {
-        say($"the cluster does not get over it: {host.Name} is powered off and on by hand");
+        say($"the cluster did not recover; power-cycling {host.Name} without the fence agent");
         await host.PowerOffAsync();
         foreach (var other in hosts.Nodes.Where(other => other.Name != host.Name && other.Init is not null))
             await other.RunAsync(["stonith_admin", "--confirm", host.Name], cancellation: cancellation);
@@ -168,12 +165,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
                 await LabFaults.CutAsync(host, "db");
                 break;
             default:
-                throw new InvalidOperationException($"{fault} is not done this way");
+                throw new InvalidOperationException($"{fault} cannot be injected by this method");
         }
     }
 
     /// <summary>
-    /// Cuts off a host that cannot be fenced: no other host may take the address, because this one may still have it.
+    /// Isolates a host that cannot be fenced. The VIP must not fail over, because this host may still hold it.
     /// </summary>
     private async Task RefuseAsync(
         ProbeClient probe,
@@ -189,9 +186,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
             await Task.Delay(Refusal, clock, cancellation);
             var report = await probe.ReportAsync();
             if (report.TakenOverAt != 0)
-                violations.Add("the address was taken over although fencing was refused");
+                violations.Add("the VIP failed over although fencing was refused");
             if (hosts.Holders().Any(holder => holder.Name != host.Name))
-                violations.Add("another host put the address on although fencing was refused");
+                violations.Add("another host brought up the VIP although fencing was refused");
         }
         finally
         {
@@ -213,39 +210,38 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
         if (end.RowsLost is not 0)
             violations.Add(
                 end.RowsLost is { } lost
-                    ? $"{lost} confirmed rows are lost"
-                    : "the database could not be asked for the rows"
+                    ? $"{lost} committed rows were lost"
+                    : "could not query the database for the committed rows"
             );
         if (end.DoubleAnswers > 0)
-            violations.Add($"two hosts answered for the address {end.DoubleAnswers} times");
+            violations.Add($"two hosts replied to the same ARP request for the VIP {end.DoubleAnswers} times");
         if (end.Committed == 0)
             violations.Add("no transaction was committed");
         foreach (var fencing in fencings.Where(fencing => fencing.Host != host.Name))
-            violations.Add($"{fencing.Host}, which was healthy, was fenced");
+            violations.Add($"healthy host {fencing.Host} was fenced");
         if (fault is DrillFault.HostKilled or DrillFault.HostFrozen or DrillFault.LinkCut or DrillFault.FencingRefused)
         {
             var first = fencings.FirstOrDefault(fencing => fencing.Host == host.Name);
             if (first is null)
                 violations.Add(
                     seen.TakenOverAt != 0
-                        ? $"the address was taken over although nobody had powered {host.Name} off: the fence agent says that it has, and has not"
-                        : $"{host.Name} was not fenced: the fence agent fails, and nobody may take the address"
+                        ? $"the VIP failed over although {host.Name} was not powered off: the fence agent falsely "
+                            + "reported success"
+                        : $"{host.Name} was not fenced: the fence agent fails, so the VIP cannot fail over"
                 );
             else if (seen.TakenOverAt != 0 && seen.TakenOverAt < first.At)
-                violations.Add("the address was taken over before the host was fenced");
+                violations.Add("the VIP failed over before the host was fenced");
         }
         else
         {
             if (fencings.Any(fencing => fencing.Host == host.Name))
-                violations.Add($"{host.Name} was fenced, although it had not to be");
+                violations.Add($"{host.Name} was fenced unnecessarily");
             if (IsPlanned(fault) && end.TransactionsFailed > 0)
-                violations.Add($"{end.TransactionsFailed} transactions failed in a planned move");
+                violations.Add($"{end.TransactionsFailed} transactions failed during a switchover");
         }
     }
 
-    /// <summary>
-    /// A client whose connection leads to a host that froze hears nothing until its own patience ends.
-    /// </summary>
+    /// <summary>A client that is connected to a frozen host notices nothing until its own timeout expires.</summary>
     private async Task WaitForCommitAsync(ProbeClient probe, CancellationToken cancellation)
     {
         for (var began = clock.GetTimestamp(); (await probe.ReportAsync()).Committed == 0; )
@@ -257,8 +253,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     }
 
     /// <summary>
-    /// Waits until connects succeed for a while without a pause; the last success must be recent, because the outage
-    /// may continue.
+    /// Waits until connections have succeeded without a gap for a while. The last success must be recent, because the
+    /// outage may not be over.
     /// </summary>
     private async Task WaitForSuccessAsync(ProbeClient probe, CancellationToken cancellation)
     {
@@ -269,7 +265,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
             await Task.Delay(s_poll, clock, cancellation);
             var report = await probe.ReportAsync();
             var isRecent = report.LastSuccess != 0 && clock.GetElapsedTime(report.LastSuccess, report.Now) < Recent;
-            // By the report's time, because the outage may have begun since.
+            // Use the report's timestamp, because an outage may have begun since then.
             if (!isRecent)
                 since = report.Now;
             else if (clock.GetElapsedTime(since, report.Now) >= steady)

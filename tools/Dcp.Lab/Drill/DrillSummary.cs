@@ -2,7 +2,7 @@ using Dcp.Workload.Report;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>All rounds of one fault.</summary>
+/// <summary>Statistics over all rounds of one fault.</summary>
 internal sealed record DrillSummary(
     string Fault,
     int Rounds,

@@ -2,9 +2,10 @@ using Dcp.Cluster;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>Asks another process questions of a line, each of which it answers with a line. Used by one task at a
-/// time.</summary>
-/// <param name="greetings">Lines that come before the first answer.</param>
+/// <summary>
+/// Sends one-line requests to another process and reads its one-line responses. Used by one task at a time.
+/// </summary>
+/// <param name="greetings">The number of lines that precede the first response.</param>
 internal sealed class LineDialogue(
     TextWriter questions,
     TextReader answers,
@@ -16,8 +17,8 @@ internal sealed class LineDialogue(
     private int _owed = greetings;
     private Task<string?>? _next;
 
-    /// <exception cref="ClusterException">There is no answer within the limit. If it comes later, it is not taken for
-    /// that to the next question.</exception>
+    /// <exception cref="ClusterException">The request timed out. A late response is not mistaken for the response to
+    /// the next request.</exception>
     internal async Task<string> AskAsync(string question)
     {
         try
@@ -29,7 +30,7 @@ internal sealed class LineDialogue(
             {
                 _next ??= answers.ReadLineAsync(CancellationToken.None).AsTask();
                 var answer = await _next.WaitAsync(limit, clock)
-                    ?? throw new ClusterException("the drill's clients ended");
+                    ?? throw new ClusterException("the drill's client process exited");
                 _next = null;
                 if (--_owed == 0)
                     return answer;
@@ -37,11 +38,11 @@ internal sealed class LineDialogue(
         }
         catch (TimeoutException e)
         {
-            throw new ClusterException("the drill's clients do not answer", e);
+            throw new ClusterException("the drill's client process is not responding", e);
         }
         catch (IOException e)
         {
-            throw new ClusterException("the drill's clients ended", e);
+            throw new ClusterException("the drill's client process exited", e);
         }
     }
 }

@@ -5,7 +5,7 @@ using Dcp.Cluster.Tools;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>The drill's clients, as the drill sees them: a process in the client's host.</summary>
+/// <summary>Controls the drill's clients, which run as one process in the client host.</summary>
 internal sealed class ProbeClient : IAsyncDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
@@ -29,7 +29,7 @@ internal sealed class ProbeClient : IAsyncDisposable
             RedirectStandardOutput = true,
         };
 
-        // So that 'down' ends it too.
+        // Mark the process, so that 'down' terminates it too.
         info.Environment[LabDirectory.Marker] = hosts.Lab.Name;
         ProbeClient client = new(Process.Start(info)!);
         try
@@ -44,15 +44,15 @@ internal sealed class ProbeClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Counts from now.</summary>
-    /// <param name="connect">Time limit for a client's connection attempt.</param>
-    /// <param name="transaction">Time limit for a transaction.</param>
+    /// <summary>Starts a new measurement.</summary>
+    /// <param name="connect">The timeout for a client's connection attempt.</param>
+    /// <param name="transaction">The timeout for a transaction.</param>
     internal Task<ProbeReport> BeginAsync(TimeSpan connect, TimeSpan transaction) =>
         AskAsync($"begin {connect.TotalMilliseconds:0} {transaction.TotalMilliseconds:0}");
 
     internal Task<ProbeReport> ReportAsync() => AskAsync("report");
 
-    /// <summary>With the rows lost.</summary>
+    /// <summary>Returns a report that includes the number of lost rows.</summary>
     internal Task<ProbeReport> CountAsync() => AskAsync("count");
 
     public async ValueTask DisposeAsync()

@@ -4,9 +4,9 @@ using System.Text.Json;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// <c>dcp lab probe</c>, in the client's host: all clients of a drill in one process. Reads <c>begin CONNECT
-/// TRANSACTION</c> (how patient clients are, in ms), <c>report</c> and <c>count</c> (a report with the rows lost), a
-/// line each, and answers each with a line; ends with its input.
+/// Implements <c>dcp lab probe</c>, which runs all clients of a drill in the client host. Reads one command per line:
+/// <c>begin CONNECT TRANSACTION</c> (the clients' timeouts in ms), <c>report</c> or <c>count</c> (a report that
+/// includes lost rows). Responds to each with one line, and exits at the end of its input.
 /// </summary>
 internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProvider clock)
 {

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>A time at full load.</summary>
+/// <summary>The results of a soak test.</summary>
 internal sealed record SoakReport
 {
     public required int Nodes { get; init; }
@@ -12,18 +12,18 @@ internal sealed record SoakReport
 
     public required double Minutes { get; init; }
 
-    /// <summary>Processes that did nothing but take time from <see cref="Cores"/>.</summary>
+    /// <summary>The number of processes that competed for the <see cref="Cores"/>.</summary>
     public required int Burners { get; init; }
 
     public required int Cores { get; init; }
 
-    /// <summary>Hosts that were fenced, asked for or done; none should.</summary>
+    /// <summary>Hosts for which fencing was requested or carried out; must be empty.</summary>
     public required IReadOnlyList<string> Fenced { get; init; }
 
-    /// <summary>Number of times the address moved to another host; must be 0.</summary>
+    /// <summary>The number of times the VIP moved to another host; must be 0.</summary>
     public required int Moves { get; init; }
 
-    /// <summary>Longest time without a successful connect.</summary>
+    /// <summary>The longest time without a successful connection.</summary>
     public required double LongestGapMs { get; init; }
 
     public required int Committed { get; init; }
@@ -41,10 +41,10 @@ internal sealed record SoakReport
     internal string ToText() =>
         $"""
             {Nodes} hosts, token {TokenMs} ms, {Minutes:0.#} minutes with {Burners} busy processes on {Cores} cores
-            fenced: {(Fenced.Count == 0 ? "nobody" : string.Join(", ", Fenced))}; the address moved {Moves} times
+            fenced: {(Fenced.Count == 0 ? "none" : string.Join(", ", Fenced))}; the VIP moved {Moves} times
             {Committed} transactions, {TransactionsFailed} failed, {(
                 RowsLost is { } lost ? lost.ToString(CultureInfo.InvariantCulture) : "unknown"
-            )} rows lost, longest time without a connect {LongestGapMs:0} ms
+            )} rows lost, longest time without a connection {LongestGapMs:0} ms
             {(Trouble is null ? "" : $"VIOLATION {Trouble}\n")}
             """;
 }

@@ -3,19 +3,18 @@ using Dcp.Cluster;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Keeps every core of the machine busy in every host for a while. A busy host is not a failed one: every fenced host
-/// and every moved address is a false alarm.
+/// Runs CPU load in every host for a while. A busy host has not failed, so any fencing or failover is a false positive.
 /// </summary>
 internal sealed class SoakRunner(LabHosts hosts, Action<string> say, TimeProvider clock)
 {
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(120);
 
-    // A client that gave up for the load would be counted as one that was cut.
+    // A client that timed out because of the load would be counted as a failure.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_tell = TimeSpan.FromMinutes(1);
 
-    /// <summary>After an interruption, the report is about the time until then.</summary>
+    /// <summary>Runs the soak test. If it is interrupted, the report covers the time until then.</summary>
     internal async Task<SoakReport> RunAsync(TimeSpan length, CancellationToken cancellation)
     {
         await hosts.SettleAsync(s_settle, cancellation);
@@ -43,7 +42,7 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> say, TimeProvide
                 if (clock.GetElapsedTime(told) < s_tell)
                     continue;
                 told = clock.GetTimestamp();
-                say($"{took.TotalMinutes:0} minutes, {Fencings(fencedBefore).Count} fencings, {moves} moves");
+                say($"{took.TotalMinutes:0} minutes, {Fencings(fencedBefore).Count} fencing actions, {moves} moves");
             }
         }
 

@@ -6,15 +6,14 @@ using Dcp.Client;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Clients that run transactions of three statements, one after the other, and keep in mind which commits were
-/// confirmed. A connection that is closed before a transaction has begun is no failure: a driver's pool opens another.
-/// Any thread.
+/// Clients that run three-statement transactions in a loop and record which commits were acknowledged. A connection
+/// that closes before a transaction begins is not a failure, because a driver's pool would open another. Any thread.
 /// </summary>
 internal sealed class TransactionProbe(TimeProvider clock)
 {
     private const int Clients = 4;
 
-    /// <summary>Shorter than the drill waits for the answer.</summary>
+    /// <summary>Shorter than the drill's timeout for the response.</summary>
     private static readonly TimeSpan s_countLimit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_think = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan s_retry = TimeSpan.FromMilliseconds(20);
@@ -26,13 +25,13 @@ internal sealed class TransactionProbe(TimeProvider clock)
     private readonly Lock _gate = new();
     private readonly List<long> _confirmed = [];
 
-    // Numbers that only this run uses: creating the table again would wait for locks of transactions whose host was
+    // Each run uses its own range of IDs. Recreating the table would block on the locks of transactions whose host was
     // killed.
     private readonly long _first = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
     private long _next;
     private TimeSpan _patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Since <see cref="Begin"/>.</summary>
+    /// <summary>Counted since <see cref="Begin"/>.</summary>
     internal int Failed { get; private set; }
 
     internal int InDoubt { get; private set; }
@@ -50,8 +49,8 @@ internal sealed class TransactionProbe(TimeProvider clock)
         }
     }
 
-    /// <param name="patience">Time limit for a transaction's answers. TCP itself reports the death of a host only after
-    /// many minutes.</param>
+    /// <param name="patience">The timeout for a transaction's responses. TCP takes many minutes to detect a dead
+    /// host.</param>
     internal void Begin(TimeSpan patience)
     {
         lock (_gate)
@@ -63,7 +62,7 @@ internal sealed class TransactionProbe(TimeProvider clock)
         }
     }
 
-    /// <summary>Makes the table, at the database itself.</summary>
+    /// <summary>Creates the table over a direct connection to the database.</summary>
     internal static async Task PrepareAsync(CancellationToken cancellation)
     {
         using var client = await SimpleQueryClient.ConnectAsync(
@@ -76,7 +75,7 @@ internal sealed class TransactionProbe(TimeProvider clock)
     internal Task RunAsync(CancellationToken cancellation) =>
         Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => RunClientAsync(cancellation)));
 
-    /// <summary>Confirmed rows that the database does not have; null when it cannot be asked.</summary>
+    /// <summary>Counts committed rows that are missing from the database; null if it cannot be queried.</summary>
     internal async Task<int?> CountLostAsync(CancellationToken cancellation)
     {
         long[] confirmed;
@@ -140,7 +139,7 @@ internal sealed class TransactionProbe(TimeProvider clock)
         }
     }
 
-    /// <summary>False when the connection is of no use any more.</summary>
+    /// <summary>Returns false if the connection has become unusable.</summary>
     private async Task<bool> TransactAsync(SimpleQueryClient client)
     {
         TimeSpan patience;

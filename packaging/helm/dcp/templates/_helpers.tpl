@@ -1,4 +1,4 @@
-{{/* Short enough for the endings of the other names. */}}
+{{/* Truncated to leave room for suffixes such as -peers. */}}
 {{- define "dcp.name" -}}
 {{ ternary .Release.Name (printf "%s-dcp" .Release.Name) (contains "dcp" .Release.Name) | trunc 57 | trimSuffix "-" }}
 {{- end }}

@@ -1,11 +1,11 @@
-{{- if not .Values.databases }}{{ fail "databases is empty: add an entry, as in --set-string databases.app=host=postgres" }}{{ end }}
-{{- /* Services, probes and volumes depend on these. */}}
+{{- if not .Values.databases }}{{ fail "databases is empty: add a database entry, for example with --set-string databases.app=host=postgres" }}{{ end }}
+{{- /* Services, probes and volumes depend on these settings. */}}
 {{- $fixed := dict
   "listen_addr" "*" "listen_port" 6432 "unix_socket_dir" "/run/dcp" "auth_file" "/etc/dcp/userlist.txt"
   "peer_dns_name" (printf "%s-peers" (include "dcp.name" .)) "peer_port" 6433 "peer_key_file" "/etc/dcp/peer.key"
   "shutdown_notice" .Values.shutdown.notice }}
 {{- range $name, $_ := $fixed }}
-{{- if hasKey $.Values.settings $name }}{{ fail (printf "settings.%s: the chart sets this itself" $name) }}{{ end }}
+{{- if hasKey $.Values.settings $name }}{{ fail (printf "settings.%s: this setting is managed by the chart" $name) }}{{ end }}
 {{- end }}
 {{- $defaults := dict "file_check_period" 10 }}
 {{- if or .Values.settings.max_host_connections (values .Values.databases | join " " | contains "max_host_connections") }}
@@ -27,7 +27,7 @@ data:
   dcp.ini: |
     [databases]
     {{- range $name, $entry := .Values.databases }}
-    {{- if regexMatch "password *=" $entry }}{{ fail (printf "databases.%s has a password: put it in users or usersSecret" $name) }}{{ end }}
+    {{- if regexMatch "password *=" $entry }}{{ fail (printf "databases.%s contains a password: move it to users or usersSecret" $name) }}{{ end }}
     "{{ replace "\"" "\"\"" $name }}" = {{ replace "\n" " " $entry }}
     {{- end }}
 

@@ -37,7 +37,7 @@ spec:
             matchLabels: {{- include "dcp.labels" . | nindent 14 }}
       containers:
         - name: dcp
-          image: "{{ required "image.repository is empty: name the place to which you have pushed the image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ required "image.repository is empty: set it to the repository that holds your dcp image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           env:
             - name: METRICS_TOKEN
               valueFrom:

@@ -1,5 +1,5 @@
 {{- if not .Values.usersSecret }}
-{{- if not .Values.users }}{{ fail "no user could log in: set users or usersSecret" }}{{ end }}
+{{- if not .Values.users }}{{ fail "no users are defined: set users or usersSecret" }}{{ end }}
 apiVersion: v1
 kind: Secret
 metadata:
@@ -14,7 +14,7 @@ data:
 {{- end }}
 {{- if not .Values.keysSecret }}
 ---
-{{- /* With new keys in an upgrade, old and new pods would refuse each other. */}}
+{{- /* Reuse the existing keys in an upgrade, or old and new pods would reject each other. */}}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "dcp.keys" .)).data | default dict }}
 apiVersion: v1
 kind: Secret

@@ -9,12 +9,12 @@ internal static class CorosyncCode
     internal static string Text(int code) =>
         code switch
         {
-            2 => "corosync does not run, or its connection broke",
-            5 => "corosync did not answer in time",
+            2 => "corosync is not running, or the connection to it was lost",
+            5 => "corosync did not respond in time",
             TryAgain => "corosync is busy forming a membership",
-            11 => "corosync does not let this user in (see uidgid.d in corosync.conf's manual)",
-            12 => "corosync does not run",
-            100 => "corosync refuses this user (see uidgid.d in corosync.conf's manual)",
-            _ => $"corosync answered with error {code}",
+            11 => "corosync denied access to this user (see uidgid.d in the corosync.conf man page)",
+            12 => "corosync is not running",
+            100 => "corosync rejected this user (see uidgid.d in the corosync.conf man page)",
+            _ => $"corosync returned error {code}",
         };
 }

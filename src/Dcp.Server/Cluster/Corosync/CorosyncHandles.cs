@@ -56,7 +56,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         {
             Dispose();
             throw new CorosyncException(
-                $"{CpgLibrary.Name} and {QuorumLibrary.Name} are not both installed (Debian's packages libcpg4 and libquorum5)"
+                $"{CpgLibrary.Name} or {QuorumLibrary.Name} is not installed (Debian packages libcpg4 and libquorum5)"
             );
         }
         catch (CorosyncException)

@@ -55,14 +55,14 @@ internal static class GroupCodec
         MessageReader input = new(bytes);
         if (input.Byte() != Mark)
         {
-            problem = "no message of dcp's";
+            problem = "a message that is not in dcp's protocol";
             return null;
         }
 
         var version = input.Byte();
         if (version != Version)
         {
-            problem = $"a message of version {version}, this dcp speaks version {Version}";
+            problem = $"a message in protocol version {version}, but this dcp uses version {Version}";
             return null;
         }
 
@@ -70,7 +70,7 @@ internal static class GroupCodec
         var message = Read((Kind)kind, ref input);
         if (message is not null && input.IsWhole)
             return message;
-        problem = $"a bad message of kind {kind}";
+        problem = $"a malformed message of type {kind}";
         return null;
     }
 
