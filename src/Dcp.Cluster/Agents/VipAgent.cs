@@ -25,9 +25,8 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         AgentMetadata.Write(
             "vip",
             "Manages a virtual IP address for dcp's clients",
-            "Adds an IP address to an interface and announces it. Before the address is removed, dcp "
-                + "disconnects its idle clients "
-                + "with 57P01 and waits for open transactions to finish, up to the drain timeout.",
+            "Adds an IP address to an interface and announces it. Before the address is removed, dcp disconnects "
+                + "its idle clients with 57P01 and waits for open transactions to finish, up to the drain timeout.",
             [
                 new AgentParameter("ip", "string", true, "The IPv4 or IPv6 address"),
                 new AgentParameter(

@@ -95,8 +95,8 @@ internal sealed class ClusterConfigReader
                     _kind = found;
                 else
                     Wrong(
-                        $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, not "
-                            + $"'{entry.Value}'"
+                        $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, "
+                            + $"not '{entry.Value}'"
                     );
                 break;
             case ["drain"]:
@@ -262,8 +262,8 @@ internal sealed class ClusterConfigReader
         {
             Wrong(
                 $"node {node.Name} has no fence device ('fence {node.Name} = fence_ipmilan ip=... username=... "
-                    + "password=...'). Without fencing, two nodes can "
-                    + "hold the same VIP. Use 'fence = watchdog' for self-fencing, or 'fence = none' to accept the risk"
+                    + "password=...'). Without fencing, two nodes can hold the same VIP. "
+                    + "Use 'fence = watchdog' for self-fencing, or 'fence = none' to accept the risk"
             );
         }
     }

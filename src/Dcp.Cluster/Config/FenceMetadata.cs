@@ -21,8 +21,8 @@ internal static class FenceMetadata
         var path = $"/usr/sbin/{device.Agent}";
         if (!File.Exists(path))
             throw new ClusterException(
-                $"fence {device.Node}: cannot check the parameters because {path} is not installed (package "
-                    + "fence-agents)"
+                $"fence {device.Node}: cannot check the parameters because {path} is not installed "
+                    + "(package fence-agents)"
             );
         var result = await Tool.RunAsync([path, "-o", "metadata"], Tool.DefaultLimit).ConfigureAwait(false);
         if (!result.Ok)

@@ -25,8 +25,8 @@ internal static class AddressCheck
                 !isMember && Networks.InterfaceWith(found => found.Address.Equals(address), orLoopback: true) is { } own
             )
                 throw new ClusterInputException(
-                    $"{address} is already configured on {own}, outside Pacemaker; remove it with 'ip address "
-                        + $"del {address}/{prefix} dev {own}'"
+                    $"{address} is already configured on {own}, outside Pacemaker; "
+                        + $"remove it with 'ip address del {address}/{prefix} dev {own}'"
                 );
             isServed |= await AskAsync(bundle, address, Device(address, prefix, nic)).ConfigureAwait(false);
         }
@@ -47,7 +47,7 @@ internal static class AddressCheck
             members.UnionWith(await Neighbours.OwnersAsync(device, member).ConfigureAwait(false));
         if (holders.FirstOrDefault(holder => !members.Contains(holder)) is { } stranger)
             throw new ClusterInputException(
-                $"{address} is in use by {Pretty(stranger)} on {device}, which is not a cluster node"
+                $"{address} is in use by {Pretty(stranger)}, which is not a cluster node (interface {device})"
             );
         return true;
     }

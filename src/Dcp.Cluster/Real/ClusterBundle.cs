@@ -134,8 +134,8 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         return bundle.Digest() == Text(DigestName)
             ? bundle
             : throw new ClusterInputException(
-                $"{path} is damaged or was edited: its checksum does not match. Copy it again, or rerun 'dcp "
-                    + "cluster init'"
+                $"{path} is damaged or was edited: its checksum does not match. "
+                    + "Copy it again, or rerun 'dcp cluster init'"
             );
 
         string Text(string name) => Encoding.UTF8.GetString(files[name]);

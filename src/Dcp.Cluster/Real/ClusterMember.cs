@@ -228,8 +228,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         return
         [
             $"{online} of {bundle.Members.Count} nodes are online so far; run 'dcp cluster join' on the others. "
-                + "If a node has joined but is not counted, it has a different key or is unreachable (UDP 5405 to "
-                + "5412)",
+                + "A node that has joined but is not counted has a different key or is unreachable (UDP 5405 to 5412)",
         ];
     }
 

@@ -90,7 +90,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     /// <summary>Handles a command from any node, including this one. On the group's thread.</summary>
     internal void Receive(string from, CommandGiven given)
     {
-        control.Host.Log.Note($"{given.Text} issued for all nodes on {from}");
+        control.Host.Log.Note($"{given.Text} issued on {from} for all nodes");
         _ = control.Host.Log.WatchAsync(RunHereAsync(given), given.Text);
     }
 
