@@ -61,7 +61,7 @@ public sealed class GroupTests(PostgresFixture postgres)
         await two.KillAsync();
         await one.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
         var partly = await one.ConsoleAsync("RELOAD CLUSTER");
-        Assert.Contains("RELOAD failed on 1 of 2 nodes: ha2: not in contact", partly.Error, StringComparison.Ordinal);
+        Assert.Contains("RELOAD failed on 1 of 2 nodes: ha2: not reachable", partly.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class GroupTests(PostgresFixture postgres)
                     budget.Contains($"database {database}|(this node)|12|2|0|2|2|12|alone", StringComparison.Ordinal)
                 );
             await nodes[1]
-                .WaitForAsync("SHOW NODES", rows => rows.Contains("corosync does not run", StringComparison.Ordinal));
+                .WaitForAsync("SHOW NODES", rows => rows.Contains("corosync is not running", StringComparison.Ordinal));
             await hosts.StartCorosyncAsync(2);
             await nodes[1]
                 .WaitForAsync("SHOW BUDGET", budget =>

@@ -15,7 +15,7 @@ public sealed class LabTests
         await using var lab = await LabScope.UpAsync();
         var again = await lab.RunAsync("up");
         Assert.Equal(1, again.ExitCode);
-        Assert.Contains("is up already", again.Error, StringComparison.Ordinal);
+        Assert.Contains("is already running", again.Error, StringComparison.Ordinal);
         await CanBeReachedFromOutsideAsync(lab);
         var file = Path.GetTempFileName();
 
@@ -38,7 +38,7 @@ public sealed class LabTests
         // A busy host is no dead one.
         var soak = await lab.RunAsync("soak", "--minutes", "0.2");
         Assert.True(soak.ExitCode == 0, $"{soak.Output}\n{soak.Error}");
-        Assert.Contains("fenced: nobody", soak.Output, StringComparison.Ordinal);
+        Assert.Contains("fenced: none", soak.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class LabTests
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData("echo no >&2; exit 1", "host-killed", "was not fenced: the fence agent fails")]
-    [InlineData("exit 0", "link-cut", "the fence agent says that it has, and has not")]
+    [InlineData("exit 0", "link-cut", "the fence agent falsely reported success")]
     public async Task A_drill_names_a_fence_agent_that_does_not_do_its_work(string answer, string fault, string verdict)
     {
         await using var lab = await LabScope.UpAsync();
@@ -177,12 +177,12 @@ public sealed class LabTests
     }
 
     [Theory]
-    [InlineData(1, "a lab's name", "status", "--name", "no/name")]
+    [InlineData(1, "a lab name must be", "status", "--name", "no/name")]
     [InlineData(1, "there is no lab", "status", "--name", "never-made")]
     [InlineData(2, "--nodes takes 2 or 3", "up", "--nodes", "7")]
     [InlineData(2, "--vips takes 1 to 4", "up", "--vips", "5")]
     [InlineData(2, "--minutes takes a number above 0", "soak", "--minutes", "0")]
-    [InlineData(1, "no fault 'flood'", "drill", "--faults", "flood")]
+    [InlineData(1, "unknown fault 'flood'", "drill", "--faults", "flood")]
     public async Task Invalid_options_and_missing_labs_are_refused(int code, string message, params string[] arguments)
     {
         var result = await DcpProcess.RunAsync(["lab", .. arguments]);

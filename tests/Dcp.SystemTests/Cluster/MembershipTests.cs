@@ -19,7 +19,7 @@ public sealed class MembershipTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "run already",
+            "are already running",
             (await lab.DcpInAsync("ha2", "cluster", "join", bundle)).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
@@ -29,9 +29,9 @@ public sealed class MembershipTests : IDisposable
         await lab.SettleAsync();
 
         // The address of the database's host, an interface that is not there, and another key.
-        await RefusedAsync(lab, 1, "10.77.0.200/24", "is in use: 02:dc:00:00:00:c8 answers for it");
-        await RefusedAsync(lab, 1, "10.77.0.100/24 eth9", "this host has no interface 'eth9'; there are");
-        await RefusedAsync(lab, 3, "10.77.0.100/24", "no other host is seen, although one was before");
+        await RefusedAsync(lab, 1, "10.77.0.200/24", "is in use by 02:dc:00:00:00:c8, which is not a cluster node");
+        await RefusedAsync(lab, 1, "10.77.0.100/24 eth9", "this node has no interface 'eth9'; available:");
+        await RefusedAsync(lab, 3, "10.77.0.100/24", "this bundle cuts the node off from the others");
         await lab.SettleAsync();
     }
 
@@ -80,7 +80,7 @@ public sealed class MembershipTests : IDisposable
         );
         var nowhere = await lab.DcpInAsync(holder, "cluster", "move", "vip1", "ha9");
         Assert.Equal(1, nowhere.ExitCode);
-        Assert.Contains("no host 'ha9'; there are ha1, ha2", nowhere.Error, StringComparison.Ordinal);
+        Assert.Contains("unknown node 'ha9'; available: ha1, ha2", nowhere.Error, StringComparison.Ordinal);
 
         // The lab's hosts have no systemd, so a script logs and executes the calls of systemctl.
         var script = Path.Combine(_directory, "systemctl");
@@ -185,7 +185,7 @@ public sealed class MembershipTests : IDisposable
             await BundleAsync(lab, "10.77.0.100/24 eth0", "name = other\nfence = none")
         );
         Assert.Equal(1, foreign.ExitCode);
-        Assert.Contains("the bundle is of 'other'", foreign.Error, StringComparison.Ordinal);
+        Assert.Contains("the bundle is for 'other'", foreign.Error, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

@@ -24,9 +24,9 @@ public sealed class ChartTests
 
     [Theory]
     [InlineData("image.repository=", "image.repository is empty")]
-    [InlineData("databases.app=host=db password=x", "databases.app has a password")]
-    [InlineData("settings.listen_port=5432", "the chart sets this itself")]
-    [InlineData("usersSecret=", "no user could log in")]
+    [InlineData("databases.app=host=db password=x", "databases.app contains a password")]
+    [InlineData("settings.listen_port=5432", "this setting is managed by the chart")]
+    [InlineData("usersSecret=", "no users are defined")]
     [InlineData("replica=2", "'replica' not allowed")]
     public async Task A_mistake_in_the_values_is_refused(string value, string expected)
     {

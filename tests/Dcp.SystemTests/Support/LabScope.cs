@@ -100,7 +100,7 @@ public sealed class LabScope : IAsyncDisposable
         for (var end = DateTime.UtcNow + UpLimit; DateTime.UtcNow < end; await Task.Delay(500))
         {
             text = (await RunAsync("status")).Output;
-            if (text.Contains("all well", StringComparison.Ordinal))
+            if (text.Contains("status: healthy", StringComparison.Ordinal))
                 return;
         }
 

@@ -65,7 +65,7 @@ public sealed class AgentTests : IDisposable
             OcfCode.BadArguments,
             await RunAsync("vip", "validate-all", [.. parameters.Where(pair => pair.Item1 != name), (name, value)])
         );
-        Assert.Contains($"{name} takes", _error.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"{name} must be", _error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -70,12 +70,12 @@ public sealed class ClusterBundleTests : IDisposable
         File.WriteAllText(_file, "this is not a bundle, however long it may be and however often one tries");
 
         Assert.Contains(
-            "is no bundle of 'dcp cluster init'",
+            "is not a bundle from 'dcp cluster init'",
             Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(_file)).Message,
             StringComparison.Ordinal
         );
         Assert.Equal(
-            $"{_file}.none: no such file; 'dcp cluster init' writes it",
+            $"{_file}.none: no such file; create it with 'dcp cluster init'",
             Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(_file + ".none")).Message
         );
     }
@@ -149,7 +149,7 @@ public sealed class ClusterBundleTests : IDisposable
     [InlineData("ip", null)]
     [InlineData("ip,pcmk_delay_base", null)]
     [InlineData("ip,colour", "has no parameter 'colour'")]
-    [InlineData("", "needs 'ip'")]
+    [InlineData("", "requires parameter 'ip'")]
     public void A_fence_device_is_checked_by_its_agents_metadata(string keys, string? problem)
     {
         const string Metadata = """

@@ -65,8 +65,8 @@ public sealed class ClusterConfigTests
 
     /// <summary>Names stand in other programs' files and commands.</summary>
     [Theory]
-    [InlineData("node ha1 =", "\"node a}<b>&x\" =", "a node has its host's name")]
-    [InlineData("/24 eth0", "/24 eth0;x", "is no name of an interface")]
+    [InlineData("node ha1 =", "\"node a}<b>&x\" =", "the name must be a host name")]
+    [InlineData("/24 eth0", "/24 eth0;x", "is not a valid interface name")]
     public void Names_are_names(string right, string wrong, string problem) =>
         Assert.Contains(problem, Problems(Valid.Replace(right, wrong)), StringComparison.Ordinal);
 
@@ -84,7 +84,7 @@ public sealed class ClusterConfigTests
     public void Hosts_of_a_pair_reset_themselves_where_a_quorum_device_decides(string line, int seconds)
     {
         var section = WithoutFencing + $"\nfence = watchdog\n{line}";
-        Assert.Contains("a quorum device decides", Problems(section), StringComparison.Ordinal);
+        Assert.Contains("requires a quorum device", Problems(section), StringComparison.Ordinal);
 
         var config = Read(section + "\nqnetd = 10.0.0.9 tls").Config!;
 
@@ -94,11 +94,11 @@ public sealed class ClusterConfigTests
     }
 
     [Theory]
-    [InlineData("qnetd = 10.0.0.2", "qnetd 10.0.0.2 is a node")]
-    [InlineData("qnetd = ha1", "qnetd ha1 is a node")]
-    [InlineData("qnetd = 10.0.0.9 ssl", "qnetd takes the address of a host")]
+    [InlineData("qnetd = 10.0.0.2", "qnetd 10.0.0.2 is a cluster node")]
+    [InlineData("qnetd = ha1", "qnetd ha1 is a cluster node")]
+    [InlineData("qnetd = 10.0.0.9 ssl", "qnetd must be the address of a corosync-qnetd host")]
     [InlineData("node ha3 = 10.0.0.3\nfence ha3 = fence_ipmilan ip=1\nqnetd = 10.0.0.9", "an even number of nodes")]
-    [InlineData("fence = watchdog\nqnetd = 10.0.0.9", "where there are devices, they are enough")]
+    [InlineData("fence = watchdog\nqnetd = 10.0.0.9", "cannot be combined with fence devices; the devices are sufficient")]
     public void A_quorum_device_is_outside_and_for_halves(string lines, string message) =>
         Assert.Contains(message, Problems($"{Valid}\n{lines}"), StringComparison.Ordinal);
 
@@ -115,22 +115,22 @@ public sealed class ClusterConfigTests
     }
 
     [Theory]
-    [InlineData("node ha2 = 10.0.0.2", "", "a cluster has 2 to 16 nodes")]
-    [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.1", "10.0.0.1 is another node's")]
-    [InlineData("node ha2 = 10.0.0.2", "node ha1 = 10.0.0.2", "node ha1 is there twice")]
-    [InlineData("node ha2 = 10.0.0.2", "node ha2 = somewhere", "'somewhere' is no address")]
-    [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.2 10.9.0.2", "either every node has one address")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.7.250/24", "not every node has an address in this network")]
+    [InlineData("node ha2 = 10.0.0.2", "", "a cluster needs 2 to 16 nodes")]
+    [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.1", "10.0.0.1 belongs to another node")]
+    [InlineData("node ha2 = 10.0.0.2", "node ha1 = 10.0.0.2", "node ha1 is listed twice")]
+    [InlineData("node ha2 = 10.0.0.2", "node ha2 = somewhere", "'somewhere' is not an IP address")]
+    [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.2 10.9.0.2", "all nodes must have the same number of addresses")]
+    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.7.250/24", "not every node has an address in this subnet")]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.1/24", "is the address of a node")]
-    [InlineData("vip = 10.0.0.250/24", "vip = none", "vip = none contradicts the addresses")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.250", "vip takes ADDRESS/PREFIX")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/129", "vip takes ADDRESS/PREFIX")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/64", "name the interface behind it")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.251/24", "is there twice")]
-    [InlineData("fence ha1 = fence_ipmilan", "fence ha1 = /bin/sh", "an agent's name begins with fence_")]
+    [InlineData("vip = 10.0.0.250/24", "vip = none", "vip = none cannot be combined with other vip lines")]
+    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.250", "vip must be ADDRESS/PREFIX")]
+    [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/129", "vip must be ADDRESS/PREFIX")]
+    [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/64", "add the interface name after the address")]
+    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.251/24", "is listed twice")]
+    [InlineData("fence ha1 = fence_ipmilan", "fence ha1 = /bin/sh", "the agent name must begin with fence_")]
     [InlineData("fence ha2", "fence ha3", "there is no such node")]
-    [InlineData("token = 2s", "token = 10ms", "token takes 300ms to 60s")]
-    [InlineData("name = shop", "nam = shop", "unknown entry 'nam'")]
+    [InlineData("token = 2s", "token = 10ms", "token must be from 300ms to 60s")]
+    [InlineData("name = shop", "nam = shop", "unknown setting 'nam'")]
     public void Errors_in_the_cluster_section_are_reported(string text, string instead, string message) =>
         Assert.Contains(
             message,

@@ -59,10 +59,10 @@ public sealed class ClusterViewTests
     [Theory]
     [InlineData("ha2", "", "", null)]
     [InlineData("ha1", "", "", "ha1 is not online")]
-    [InlineData("ha3", "", "", "no host 'ha3'; there are ha1, ha2")]
+    [InlineData("ha3", "", "", "unknown node 'ha3'; available: ha1, ha2")]
     [InlineData("ha2", "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", "in maintenance mode")]
     [InlineData("ha2", "id=\"2\" online", "id=\"2\" standby=\"true\" online", "ha2 is in standby")]
-    [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp does not run on ha2")]
+    [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp is not running on ha2")]
     public void An_address_is_sent_only_where_it_can_be(string to, string was, string becomes, string? why)
     {
         var sample = was.Length == 0 ? Sample : Sample.Replace(was, becomes, StringComparison.Ordinal);
@@ -120,7 +120,7 @@ public sealed class ClusterViewTests
                 new ManagedAddress("vip2", "10.77.0.2", null, "starting"),
                 new ManagedAddress("vip3", "10.77.0.3", null, "starting"),
                 new ManagedAddress("vip4", "10.77.0.4", "ha2", ""),
-                new ManagedAddress("vip5", "10.77.0.5", null, "not in the cluster"),
+                new ManagedAddress("vip5", "10.77.0.5", null, "not configured in Pacemaker"),
             ],
             holdings.Addresses
         );

@@ -37,7 +37,7 @@ public sealed class DiagnosisTests
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Find(Well));
 
     [Theory]
-    [InlineData("'ha2' online='true'", "'ha2' online='false'", "ha2 is not in the cluster", "systemctl start")]
+    [InlineData("'ha2' online='true'", "'ha2' online='false'", "ha2 is offline", "systemctl start")]
     [InlineData("'ha2' online='true' pending='false'", "'ha2' online='true' pending='true'", "ha2 is starting", "")]
     [InlineData(
         "'ha2' online='true' pending='false' standby='false'",
@@ -46,11 +46,11 @@ public sealed class DiagnosisTests
         ""
     )]
     [InlineData("maintenance-mode='false'", "maintenance-mode='true'", "maintenance mode", "maintenance off")]
-    [InlineData("stonith-enabled='true'", "stonith-enabled='false'", "without fencing", "[cluster]")]
+    [InlineData("stonith-enabled='true'", "stonith-enabled='false'", "fencing is disabled", "[cluster]")]
     [InlineData(
         "'fence-ha2' resource_agent='stonith:fence_x' active='true'",
         "'fence-ha2' active='false'",
-        "ha2 cannot be powered off",
+        "ha2 cannot be fenced",
         ""
     )]
     [InlineData("'vip1' resource_agent='ocf:dcp:vip' active='true'", "'vip1' resource_agent='ocf:dcp:vip'", "vip1", "")]
@@ -63,7 +63,7 @@ public sealed class DiagnosisTests
     [InlineData(
         "value='1'/><attribute name='dcp-port' value='5432'",
         "value='0'/><x",
-        "reaches no database",
+        "cannot reach any database",
         "SHOW TARGETS"
     )]
     [InlineData(
@@ -72,13 +72,13 @@ public sealed class DiagnosisTests
         "different ports: ha1 6432, ha2 5432",
         "join"
     )]
-    [InlineData("name='dcp-port' value='5432'", "name='dcp-port' value='0'", "lacks something", "dcp check")]
+    [InlineData("name='dcp-port' value='5432'", "name='dcp-port' value='0'", "is not ready to serve", "dcp check")]
     [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='bb'", "files differ: ha1 bb, ha2 aa", "join")]
-    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='unusable'", "cannot be used", "dcp check")]
+    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='unusable'", "is invalid", "dcp check")]
     [InlineData(
         "<fence_history/>",
         "<fence_history><fence_event target='ha2' status='failed' completed='2'/><fence_event target='ha2' status='success' completed='1'/></fence_history>",
-        "power ha2 off failed",
+        "fence ha2 failed",
         "stonith_admin --reboot ha2"
     )]
     public void Each_thing_is_named_once_and_with_its_command(string text, string instead, string said, string command)
@@ -100,7 +100,7 @@ public sealed class DiagnosisTests
             "<failures><failure op_key='pooler_start_0' node='ha2' task='start' exitreason='dcp.ini:7: unknown' exitstatus='not installed'/></failures>";
 
         Assert.Equal(
-            "dcp does not run on ha2 (start on ha2: dcp.ini:7: unknown)",
+            "dcp is not running on ha2 (start on ha2: dcp.ini:7: unknown)",
             Assert
                 .Single(Find(broken.Replace("<failures/>", Failure.Replace('\'', '"'), StringComparison.Ordinal)))
                 .Text
@@ -109,7 +109,7 @@ public sealed class DiagnosisTests
 
     [Theory]
     [InlineData(1, 2, 1, true, "wait_for_all", "cancel_wait_for_all")]
-    [InlineData(1, 3, 2, false, "1 of 3 hosts are there, and 2 are needed", "start the others")]
+    [InlineData(1, 3, 2, false, "1 of 3 nodes present, 2 needed", "start the other nodes")]
     public void Why_there_is_no_quorum(int votes, int expected, int needed, bool waits, string said, string command)
     {
         var view = ClusterView.Parse(Change("with_quorum='true'", "with_quorum='false'"));
@@ -135,7 +135,7 @@ public sealed class DiagnosisTests
 
     [Theory]
     [InlineData("         0          1            Qdevice", true, null)]
-    [InlineData("         0          0            Qdevice (votes 1)", true, "the quorum device does not answer")]
+    [InlineData("         0          0            Qdevice (votes 1)", true, "the quorum device is not responding")]
     [InlineData("         0          0            Qdevice (votes 0)", false, null)]
     public void A_quorum_device_is_missed(string line, bool isThere, string? said)
     {

@@ -45,7 +45,7 @@ public sealed class DrillTests
             RowsLost = 0,
         };
         Assert.False(report.HasViolations);
-        Assert.EndsWith("without a connect 30 ms\n", report.ToText(), StringComparison.Ordinal);
+        Assert.EndsWith("without a connection 30 ms\n", report.ToText(), StringComparison.Ordinal);
 
         var unsettled = report with { Trouble = "no quorum" };
         Assert.True(unsettled.HasViolations);

@@ -20,7 +20,10 @@ public sealed class LineDialogueTests
         var ended = await Assert.ThrowsAsync<ClusterException>(() => dialogue.AskAsync("three"));
 
         Assert.Equal("2", answer);
-        Assert.Equal(["the drill's clients do not answer", "the drill's clients ended"], [late.Message, ended.Message]);
+        Assert.Equal(
+            ["the drill's client process is not responding", "the drill's client process exited"],
+            [late.Message, ended.Message]
+        );
     }
 
     private sealed class Lines(TaskCompletionSource<string?>[] lines) : TextReader

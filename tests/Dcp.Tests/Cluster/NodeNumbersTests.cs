@@ -30,7 +30,7 @@ public sealed class NodeNumbersTests
         Assert.Equal(new Dictionary<string, int> { ["ha1"] = 1, ["ha2"] = 2 }, NodeNumbers.Of(Foreign).ToDictionary());
 
     [Theory]
-    [InlineData("nodeid: 2", "nodeid: 3", "ha2 is node 2 of the cluster and would become node 3")]
+    [InlineData("nodeid: 2", "nodeid: 3", "the node ID of ha2 would change from 2 to 3")]
     [InlineData("name: ha2", "name: ha3", null)]
     public void A_host_keeps_its_number(string text, string instead, string? problem)
     {

@@ -4,6 +4,7 @@ using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Demo;
 using Dcp.Terminal;
+using Dcp.Tools.Workload;
 
 namespace Dcp.Tools.Demo;
 
