@@ -41,7 +41,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: ./package version "$GITHUB_REF_NAME"
-      - run: ./test
+      - run: ./test --all
       - run: ./package ${{ matrix.kinds }}
       - run: ./package test
       - uses: actions/upload-artifact@v4

@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Cluster;
 /// <summary>
 /// A real cluster on this machine, each fault once. Where there is no root or no namespace the reason is said.
 /// </summary>
+[Trait("Category", "Tools")]
 public sealed class LabTests
 {
     [Fact]

@@ -4,8 +4,9 @@ using Dcp.Wire;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary>
-/// During an upgrade nodes of two versions are in one group. Needs the earlier program, which DCP_TEST_RELEASED names.
+/// During an upgrade, nodes of two versions share a cluster. DCP_TEST_RELEASED names the older executable.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class SideBySideTests(PostgresFixture postgres)
 {
     private const int Clients = 12;
@@ -13,12 +14,8 @@ public sealed class SideBySideTests(PostgresFixture postgres)
     [Fact]
     public async Task Two_versions_cancel_command_and_share_for_each_other()
     {
-        if (Environment.GetEnvironmentVariable("DCP_TEST_RELEASED") is not { Length: > 0 } released)
-        {
-            Assert.Skip("DCP_TEST_RELEASED names no program of an earlier version");
-            return;
-        }
-
+        var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        Assert.True(File.Exists(released), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
         await ClusterHosts.SkipIfImpossibleAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);

@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Cockroach;
 /// <summary>
 /// <c>bench/cockroachdb-check</c>, for people with a real cluster: here with the stand-in, which is not CockroachDB.
 /// </summary>
+[Trait("Category", "Tools")]
 public sealed class CheckScriptTests(PostgresFixture postgres)
 {
     private static readonly string s_script = Path.Combine(DcpBinary.Root, "bench", "cockroachdb-check");

@@ -7,6 +7,7 @@ using Dcp.Workload.Sampling;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>The demo as users run it, small.</summary>
+[Trait("Category", "Tools")]
 public sealed class DemoTests
 {
     private static readonly string[] Small =

@@ -7,6 +7,7 @@ using PuppeteerSharp;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>The report in a real browser, the distribution's Chromium.</summary>
+[Trait("Category", "Tools")]
 public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBrowser>, IAsyncLifetime
 {
     // A line through samples, a bar, or a point; axes and ticks are none of these: they have no colour of their own.

@@ -4,6 +4,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Demo;
 
+[Trait("Category", "Tools")]
 public sealed class ScratchPostgresTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -6,6 +6,7 @@ using Dcp.Workload.Running;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>All connections are there before the clock starts, in a database that allows few.</summary>
+[Trait("Category", "Tools")]
 public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<FlightsFixture>
 {
     private const int Allowed = 5;

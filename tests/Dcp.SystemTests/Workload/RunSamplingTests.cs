@@ -6,6 +6,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>Looking into a real PostgreSQL while something is done there.</summary>
+[Trait("Category", "Tools")]
 public sealed class RunSamplingTests : IAsyncLifetime
 {
     private ScratchPostgres? _postgres;

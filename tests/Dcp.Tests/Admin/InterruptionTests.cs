@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Dcp.Cli;
 using Dcp.Tests.Sampling;
 
 namespace Dcp.Tests.Admin;

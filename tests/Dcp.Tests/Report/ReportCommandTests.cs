@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Dcp.Cli.Commands;
+using Dcp.Tools.Workload;
 using Dcp.Workload.Results;
 
 namespace Dcp.Tests.Report;

@@ -7,9 +7,10 @@ using Dcp.Wire;
 namespace Dcp.Tests.Tidy;
 
 /// <summary>
-/// src/Dcp/hot-methods.txt names methods as the native compiler does. It passes over a name that fits nothing, and the
-/// program gets slower without a word.
+/// src/Dcp/hot-methods.txt names methods as the native compiler does. The compiler silently ignores unknown names, so a
+/// release must not have any. Between releases, a rename only makes dcp a little slower.
 /// </summary>
+[Trait("Category", "Release")]
 public sealed partial class HotMethodsTests
 {
     private const BindingFlags Declared =
@@ -34,7 +35,7 @@ public sealed partial class HotMethodsTests
             from name in File.ReadLines(Repository.PathOf("src/Dcp/hot-methods.txt"))
             where name.StartsWith("Dcp_", StringComparison.Ordinal)
             where !methods.Contains(Plain(TypeArguments().Replace(name, "")))
-            select $"{name}: there is no such method; rename it, or run bench/hot-methods"
+            select $"{name}: there is no such method; run bench/refresh-profiles"
         );
     }
 

@@ -27,7 +27,7 @@ public sealed class ProfileTests
         Assert.NotEmpty(names);
         Assert.True(
             missing.Length <= (1 - LeastPart) * names.Length,
-            $"run bench/profile: {missing.Length} of {names.Length} methods are gone, such as {missing.FirstOrDefault()}"
+            $"run bench/refresh-profiles: {missing.Length} of {names.Length} methods are gone, such as {missing.FirstOrDefault()}"
         );
     }
 

@@ -25,7 +25,7 @@ public sealed class SizeTests
 
     private static readonly Dictionary<string, int> s_longFunctions = new()
     {
-        ["Dcp.Commands.ServeCommand.RunAsync"] = 84,
+        ["Dcp.Cli.Commands.ServeCommand.RunAsync"] = 84,
         ["Dcp.Server.Config.Table.CheckKeys.For"] = 92,
         ["Dcp.Server.Session.ClientRelay.Run"] = 73,
         ["Dcp.SystemTests.Balance.ImportTests.A_primary_and_its_standbys_by_Patroni"] = 99,

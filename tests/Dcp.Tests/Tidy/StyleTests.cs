@@ -7,9 +7,6 @@ namespace Dcp.Tests.Tidy;
 /// </summary>
 public sealed partial class StyleTests
 {
-    /// <summary>Files with summaries from before the rule. The list may only shrink.</summary>
-    private const string OldSummaries = "tests/Dcp.Tests/Tidy/old-summaries.txt";
-
     [Fact]
     public void Nothing_blocks_on_a_task() =>
         Repository.AssertNone(Repository.Sources.SelectMany(source => source.Find(Blocking())));
@@ -53,27 +50,12 @@ public sealed partial class StyleTests
 
     /// <summary>A noun or a verb describes a thing better than "What it does".</summary>
     [Fact]
-    public void A_summary_begins_with_a_noun_or_a_verb()
-    {
-        var exempt = Repository
-            .Read(OldSummaries)
-            .Split('\n')
-            .Where(line => line.Length > 0 && line[0] != '#')
-            .ToArray();
-        var found = (
+    public void A_summary_begins_with_a_noun_or_a_verb() =>
+        Repository.AssertNone(
             from source in Repository.Sources
             from Match match in VagueSummary().Matches(source.Text)
-            select (source.Path, Text: match.Groups["text"].Value)
-        ).ToArray();
-        Repository.AssertNone([
-            .. found
-                .Where(one => !exempt.Contains(one.Path))
-                .Select(one => $"{one.Path}: begin with a noun or a verb: {one.Text}"),
-            .. exempt
-                .Except(found.Select(one => one.Path))
-                .Select(path => $"{OldSummaries}: remove {path}, which has no such summary any more"),
-        ]);
-    }
+            select $"{source.Path}: begin with a noun or a verb: {match.Groups["text"].Value}"
+        );
 
     [GeneratedRegex(@"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bThread\.Sleep\b|\bTask\.Wait(?:All|Any)\b")]
     private static partial Regex Blocking();

@@ -51,7 +51,7 @@ internal sealed class DemoSizeOptions
             command.Options.Add(option);
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is not allowed.</exception>
+    /// <exception cref="WorkloadInputException">A value is not allowed.</exception>
     internal DemoOptions Read(ParseResult parsed, string output)
     {
         var size = parsed.GetValue(_quick) ? DemoSize.Quick : DemoSize.Full;

@@ -40,7 +40,7 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
         );
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is not allowed.</exception>
+    /// <exception cref="WorkloadInputException">A value is not allowed.</exception>
     internal ComparisonOptions Read(
         ParseResult parsed,
         WorkloadLoadOptions load,

@@ -83,7 +83,7 @@ internal sealed class WorkloadLoadOptions
         return await run(metrics);
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is not allowed, or the arguments are not
+    /// <exception cref="WorkloadInputException">A value is not allowed, or the arguments are not
     /// JSON.</exception>
     internal RunOptions Read(ParseResult parsed, string uri) =>
         _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_name), Uri = uri });

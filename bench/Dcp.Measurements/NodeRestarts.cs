@@ -1,17 +1,16 @@
 using System.Globalization;
+using Dcp.SystemTests.Cockroach;
 using Dcp.SystemTests.Cockroach.StandIn;
 using Dcp.SystemTests.Support;
 
-namespace Dcp.SystemTests.Cockroach;
+namespace Dcp.Measurements;
 
 /// <summary>
-/// Measures figures of docs/performance.md: clients' errors during a rolling restart and after the death of a node, and
-/// the time until a node has its share of connections again, for dcp and PgBouncer. Uses the stand-in, which is not
-/// CockroachDB. Prints figures and asserts none: run it with
-/// <c>-class Dcp.SystemTests.Cockroach.Measurement -showLiveOutput</c>.
+/// Measures client errors during a rolling restart and after a node dies, and the time until connections are balanced
+/// again, for dcp and PgBouncer. Uses the system tests' stand-in, which is not CockroachDB. xUnit only runs the cases:
+/// they print results and assert nothing.
 /// </summary>
-[Trait("Category", "Slow")]
-public sealed class Measurement(ITestOutputHelper output)
+public sealed class NodeRestarts(ITestOutputHelper output)
 {
     private const int Nodes = 3;
     private const int PoolSize = 60;
