@@ -6,7 +6,7 @@ namespace Dcp.Server.Metrics;
 /// <summary>
 /// Counts the reasons for closed connections. A reason may contain text from a client or a database, so only its
 /// beginning up to the first name, number or colon counts. At most a hundred different ones are kept, which limits the
-/// memory. Any thread.
+/// memory. A reworded reason keeps its label from <see cref="ReleasedReasons"/>. Any thread.
 /// </summary>
 internal sealed class CloseCounts
 {
@@ -29,7 +29,7 @@ internal sealed class CloseCounts
             .ThenBy(entry => entry.Reason, StringComparer.Ordinal);
 
     internal void Count(CloseSide side, string reason) =>
-        Interlocked.Increment(ref CounterOf(side, KindOf(reason)).Value);
+        Interlocked.Increment(ref CounterOf(side, ReleasedReasons.LabelOf(KindOf(reason))).Value);
 
     /// <summary>The part of a reason that is the same for all of its kind.</summary>
     internal static string KindOf(string reason)
