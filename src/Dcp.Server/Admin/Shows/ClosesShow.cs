@@ -5,7 +5,7 @@ internal sealed class ClosesShow()
     : Show(
         "CLOSES",
         "side = client, server, or frontend",
-        "reason = reason, as logged",
+        "reason = short label for the reason; the log may use different wording",
         "count:q = connections closed"
     )
 {

@@ -67,7 +67,7 @@ internal static class CheckKeys
                 "check_expect",
                 Kinds.Text,
                 (c, v) => c with { Expect = v },
-                "Required prefix of the result's first value. By default, any result passes."
+                "Text that the result's first value must equal. By default, any result passes."
             ),
             Key(
                 "check_status",

@@ -100,7 +100,7 @@ internal static class ServerConnector
             if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
                 return new OpenedServer(encrypted, TlsNames.Of(encrypted), "");
             encrypted.Abort();
-            return Failed("server accepted direct TLS without ALPN protocol negotiation");
+            return Failed("server accepted direct TLS without PostgreSQL's ALPN protocol name");
         }
 
         return secured.Failure switch

@@ -293,7 +293,7 @@ internal static partial class Serve
         {
             if (!server.IsUsable)
             {
-                session.Fail(SqlState.ConnectionFailure, "server not in sync: session state is unknown");
+                session.Fail(SqlState.ConnectionFailure, "server not in sync, so the session state is unknown");
                 return Next.End;
             }
 
