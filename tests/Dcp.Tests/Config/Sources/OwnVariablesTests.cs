@@ -181,7 +181,7 @@ public sealed class OwnVariablesTests : IDisposable
         var variables = Given.Variables("", $"{Url}?sslmode=require", "DCP_DEFAULT_POOL_SIZE=5");
 
         var code = DcpCommand
-            .Create(variables)
+            .Create([], variables)
             .Parse(["check"])
             .Invoke(new InvocationConfiguration { Output = output });
 
