@@ -18,7 +18,8 @@ internal static partial class ToolsProgram
     private static readonly string[] s_verbs = ["bench", "demo", "lab", "report", "workload"];
 
     /// <summary>Commands that only name the other package.</summary>
-    internal static Command[] Placeholders() => [.. s_verbs.Select(name => new Command(name, $"In the package {Package}."))];
+    internal static Command[] Placeholders() =>
+        [.. s_verbs.Select(name => new Command(name, $"Requires the {Package} package."))];
 
     /// <summary>The verb of the complete program at the beginning of these words; null if there is none.</summary>
     internal static string? VerbOf(ReadOnlySpan<string> words)
@@ -43,7 +44,7 @@ internal static partial class ToolsProgram
     internal static int Run(string verb, string[] words, TextWriter errors)
     {
         Continue(words);
-        errors.WriteLine($"dcp: 'dcp {verb}' is in the package {Package}, which is not installed here");
+        errors.WriteLine($"dcp: 'dcp {verb}' requires the {Package} package, which is not installed");
         return ExitCode.OutsideFailed;
     }
 

@@ -1,7 +1,7 @@
 namespace Dcp.Terminal;
 
 /// <summary>
-/// The database or a worker process failed: it cannot be reached, refuses the login, or lacks a table. The message is
-/// for the user; commands end with exit code 3.
+/// The database or a worker process failed, for example because it is unreachable, rejects the login or lacks a table.
+/// The message is shown to the user, and the command exits with code 3.
 /// </summary>
 internal class WorkloadFailedException(string message, Exception? inner = null) : Exception(message, inner);

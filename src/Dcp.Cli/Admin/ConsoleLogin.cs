@@ -8,7 +8,7 @@ namespace Dcp.Cli.Admin;
 /// <summary>Connects to a console for a verb.</summary>
 internal static class ConsoleLogin
 {
-    private const string WaysToGive = "set PGPASSWORD, or write it to ~/.pgpass";
+    private const string WaysToGive = "set PGPASSWORD, or add it to ~/.pgpass";
 
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(10);
 
@@ -27,7 +27,7 @@ internal static class ConsoleLogin
         catch (LoginRefusedException e) when (settings.Password is null)
         {
             throw new WorkloadFailedException(
-                $"the console at {settings.Shown} asks user {settings.User} for a password: {WaysToGive}",
+                $"the console at {settings.Shown} requires a password for user {settings.User}: {WaysToGive}",
                 e
             );
         }
@@ -35,7 +35,7 @@ internal static class ConsoleLogin
             when (e.SocketErrorCode == SocketError.AddressNotAvailable && settings.EndPoint is UnixDomainSocketEndPoint)
         {
             throw new WorkloadFailedException(
-                $"cannot reach the console at {settings.Shown}: there is no such socket; is dcp running?",
+                $"cannot reach the console at {settings.Shown}: the socket does not exist; is dcp running?",
                 e
             );
         }
@@ -46,14 +46,14 @@ internal static class ConsoleLogin
         catch (ServerErrorException e)
         {
             throw new WorkloadFailedException(
-                $"the console at {settings.Shown} refuses user {settings.User}: {e.Message}{Hint(settings)}",
+                $"the console at {settings.Shown} rejected user {settings.User}: {e.Message}{Hint(settings)}",
                 e
             );
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
             throw new WorkloadFailedException(
-                $"the console at {settings.Shown} does not answer within {s_connectLimit.TotalSeconds:0} s",
+                $"the console at {settings.Shown} did not respond within {s_connectLimit.TotalSeconds:0} s",
                 e
             );
         }
@@ -67,7 +67,7 @@ internal static class ConsoleLogin
         settings.PasswordFrom is { } path ? $" (the password is from \"{path}\")"
         : settings.Password is not null ? ""
         : settings.EndPoint is UnixDomainSocketEndPoint && settings.User == DcpConfig.ConsoleDatabase
-            ? ". Run it as root or as the user that dcp runs as, or name a user of admin_users or stats_users "
+            ? ". Run this command as root or as dcp's user, or pass a user from admin_users or stats_users "
                 + "with --user"
-        : $". The user must be in admin_users or stats_users; a password: {WaysToGive}";
+        : $". The user must be in admin_users or stats_users. To supply a password, {WaysToGive}";
 }

@@ -19,21 +19,22 @@ internal sealed class ConsoleOptions(string applicationName)
         new("CONNINFO")
         {
             Description =
-                "The console: postgresql://admin@host:6432, or 'host=... port=... user=...'. Left out with --config.",
+                "The admin console: postgresql://admin@host:6432 or 'host=... port=... user=...'. Omit with --config.",
             Arity = ArgumentArity.ZeroOrMore,
         };
 
     internal Option<string?> Config { get; } =
         new("--config", "-c")
         {
-            Description = "The configuration file of a dcp on this host, which is asked on its Unix socket.",
+            Description = "Connect to the local dcp that uses this configuration file, over its Unix socket.",
         };
 
     internal Option<string?> User { get; } =
         new("--user", "-u")
         {
             Description =
-                "The console's user; with --config 'pgbouncer' unless named, which needs no password for dcp's own user of the system.",
+                "Console user. With --config, defaults to 'pgbouncer', which needs no password if you run as dcp's "
+                + "operating system user.",
         };
 
     /// <summary>The console, and the remaining words of the command line.</summary>
@@ -54,7 +55,8 @@ internal sealed class ConsoleOptions(string applicationName)
             return (WithPassword(Of(ConfigSource.Find(null, variables)!, user), warnings), words);
         if (!isNamed)
             throw new WorkloadInputException(
-                "name the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', or --config FILE"
+                "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
+                    + "or --config FILE"
             );
         var settings = OfText(words[0]);
         if (user is not null)
@@ -84,7 +86,7 @@ internal sealed class ConsoleOptions(string applicationName)
             return PostgresUri.ParseConsole(text).Settings;
         var pairs = PairReader.Read(text, out var wrong);
         if (wrong is not null)
-            throw new WorkloadInputException($"the console's connection string: {wrong}");
+            throw new WorkloadInputException($"invalid connection string: {wrong}");
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
@@ -139,7 +141,7 @@ internal sealed class ConsoleOptions(string applicationName)
         listen switch
         {
             [] => throw new WorkloadInputException(
-                "the file names neither unix_socket_dir nor listen_addr, so there is no console to ask"
+                "cannot reach the console: the configuration sets neither unix_socket_dir nor listen_addr"
             ),
             ["*" or "0.0.0.0", ..] => "127.0.0.1",
             ["::", ..] => "::1",

@@ -23,15 +23,16 @@ internal static class AdminCommand
             Words = new("CONNINFO COMMAND")
             {
                 Description =
-                    "The console (postgresql://admin@host:6432, or 'host=... port=... user=...'; left out with --config), then the command: SHOW POOLS, PAUSE app ...",
+                    "The admin console (postgresql://admin@host:6432 or 'host=... port=... user=...'; omit with "
+                    + "--config), followed by a command such as SHOW POOLS or PAUSE app.",
                 Arity = ArgumentArity.ZeroOrMore,
             },
         };
-        Option<bool> csv = new("--csv") { Description = "Write rows as CSV." };
-        Option<bool> json = new("--json") { Description = "Write rows as JSON." };
+        Option<bool> csv = new("--csv") { Description = "Print the result as CSV." };
+        Option<bool> json = new("--json") { Description = "Print the result as JSON." };
         Command command = new(
             "admin",
-            "Give a running dcp a command of its console. A password is taken from CONNINFO, PGPASSWORD, or the file that PGPASSFILE names (~/.pgpass)."
+            "Run a console command. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
             console.Words,
@@ -43,7 +44,7 @@ internal static class AdminCommand
         command.Validators.Add(result =>
         {
             if (result.GetValue(csv) && result.GetValue(json))
-                result.AddError("--csv and --json cannot both be had.");
+                result.AddError("--csv and --json cannot be used together.");
         });
         return command.Runs(
             (parsed, interruption) =>
@@ -68,7 +69,7 @@ internal static class AdminCommand
     )
     {
         if (call.Words.Length == 0)
-            throw new WorkloadInputException("there is no command; SHOW HELP names them");
+            throw new WorkloadInputException("no command specified; SHOW HELP lists the commands");
         var text = CommandWords.Join(call.Words);
         using var client = await ConsoleLogin.ConnectAsync(call.Console, interruption.Token);
         try
@@ -88,7 +89,7 @@ internal static class AdminCommand
         catch (IOException e)
         {
             throw new WorkloadFailedException(
-                $"the console at {call.Console.Shown} was lost before it answered: {e.Message}",
+                $"lost the connection to the console at {call.Console.Shown} before it responded: {e.Message}",
                 e
             );
         }

@@ -23,19 +23,19 @@ internal static class CheckCommand
         SourceArgument argument = new("FILE", variables ?? EnvironmentVariables.None);
         Option<bool> sources = new("--sources")
         {
-            Description = "List the settings that are set, each with its origin. Always on if variables are read.",
+            Description = "List the configured settings and their sources. Always on with environment variables.",
         };
-        Option<bool> json = new("--json") { Description = "Write one JSON object to stdout instead of lines." };
+        Option<bool> json = new("--json") { Description = "Print the result as JSON." };
         Option<bool> reload = new("--reload")
         {
-            Description = "Fail only if a running dcp would not take the file: a reload script asks this first.",
+            Description = "Fail only if a running dcp would reject the file. Use this before a reload.",
         };
         Option<bool> ask = new("--ask")
         {
             Description =
                 "Also log in to the databases, run auth_query, and check their limits and row-level security.",
         };
-        Command command = new(Name, "Check a configuration and report every problem with its line or variable.")
+        Command command = new(Name, "Check a configuration. Reports every problem with its line or variable.")
         {
             json,
             reload,
@@ -89,7 +89,7 @@ internal static class CheckCommand
                         ProblemSeverity.Note,
                         path,
                         0,
-                        "this is an haproxy.cfg: 'dcp import' translates it, as follows"
+                        "this is an HAProxy configuration, so the results below are those of 'dcp import'"
                     ),
                     .. HaproxyImport.Translate(path).Problems,
                 ]
@@ -144,7 +144,7 @@ internal static class CheckCommand
                     problem with
                     {
                         Severity = ProblemSeverity.Warning,
-                        Text = $"'dcp cluster init' would refuse this file: {problem.Text}",
+                        Text = $"'dcp cluster init' would reject this file: {problem.Text}",
                     }
                 );
 

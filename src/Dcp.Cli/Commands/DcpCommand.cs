@@ -13,7 +13,7 @@ internal static class DcpCommand
     internal static RootCommand Create(Command[] tools, EnvironmentVariables? variables = null)
     {
         variables ??= EnvironmentVariables.None;
-        RootCommand root = new("Distributed connection pooling for PostgreSQL and CockroachDB.")
+        RootCommand root = new("A distributed connection pooler for PostgreSQL and CockroachDB.")
         {
             CheckCommand.Create(variables),
             ImportCommand.Create(),

@@ -36,6 +36,6 @@ internal sealed class FileKeeper
     internal void Complain()
     {
         if (HasFailed)
-            throw new WorkloadFailedException($"not everything could be kept: {string.Join("; ", _failures)}");
+            throw new WorkloadFailedException($"could not save all results: {string.Join("; ", _failures)}");
     }
 }

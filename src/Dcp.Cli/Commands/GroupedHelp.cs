@@ -16,9 +16,9 @@ internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandL
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
         ("Run a pooler", [ServeCommand.Name, "check", "ready", "admin", "top", "secret", "supervise"]),
-        ("Come from HAProxy", ["import"]),
+        ("Migrate from HAProxy", ["import"]),
         ("Run a cluster", ["cluster", "lab"]),
-        ("Measure", ["demo", "workload", "report", "bench"]),
+        ("Test and benchmark", ["demo", "workload", "report", "bench"]),
     ];
 
     public override bool Terminating => true;
@@ -50,8 +50,8 @@ internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandL
                 );
         }
 
-        output.WriteLine("\n'dcp COMMAND --help' has the options. First steps: dcp check FILE, then dcp serve FILE.");
-        output.WriteLine("'dcp help TOPIC' shows a page of the manual, or explains a setting, a column or a message;");
+        output.WriteLine("\n'dcp COMMAND --help' lists options. To start, run dcp check FILE, then dcp serve FILE.");
+        output.WriteLine("'dcp help TOPIC' shows a page of the manual, or explains a setting, column or message.");
         output.WriteLine("'dcp help manual' lists the pages.");
         return ExitCode.Done;
     }

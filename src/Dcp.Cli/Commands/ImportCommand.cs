@@ -13,15 +13,15 @@ internal static class ImportCommand
     {
         Argument<string[]> files = new("FILE")
         {
-            Description = "An haproxy.cfg, and the pgbouncer.ini of the PgBouncer in front of it or behind it.",
+            Description = "An haproxy.cfg, and optionally the pgbouncer.ini of a PgBouncer used with it.",
             Arity = new ArgumentArity(1, 2),
         };
         Option<FileInfo?> output = new("--output", "-o")
         {
-            Description = "Where to write it; stdout if not given. A file that is there is not replaced.",
+            Description = "Output file [default: stdout]. An existing file is never overwritten.",
             HelpName = "FILE",
         };
-        Command command = new("import", "Translate an haproxy.cfg and say what was left out.") { files, output };
+        Command command = new("import", "Convert an haproxy.cfg. Lists what was not imported.") { files, output };
         command.SetAction(
             (parsed, _) =>
                 RunAsync(
@@ -54,7 +54,7 @@ internal static class ImportCommand
 
         if (to.Exists)
         {
-            await error.WriteLineAsync($"dcp: {to.FullName} is there already, and is not replaced");
+            await error.WriteLineAsync($"dcp: {to.FullName} already exists and was not overwritten");
             return ExitCode.BadInput;
         }
 

@@ -17,17 +17,17 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
     /// <summary>The exit code for invalid parameters.</summary>
     private const int NoAttempt = 3;
 
-    private readonly Option<string?> _host = new("--host", "-h") { Description = "Host, or directory of the socket." };
+    private readonly Option<string?> _host = new("--host", "-h") { Description = "Host or socket directory." };
     private readonly Option<string?> _port = new("--port", "-p") { Description = "Port." };
     private readonly Option<string?> _user = new("--username", "-U") { Description = "User." };
     private readonly Option<string?> _database = new("--dbname", "-d")
     {
-        Description = "Database, or a connection string.",
+        Description = "Database name or connection string.",
     };
     private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Print nothing." };
     private readonly Option<ushort> _timeout = new("--timeout", "-t")
     {
-        Description = "Seconds to wait; 0 for no limit.",
+        Description = "Seconds to wait; 0 disables the timeout.",
         DefaultValueFactory = _ => 3,
     };
 

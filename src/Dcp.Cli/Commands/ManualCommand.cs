@@ -12,7 +12,7 @@ internal static class ManualCommand
     {
         Argument<string> page = new("page") { Description = "dcp or dcp.ini" };
         page.AcceptOnlyFromAmong(ProgramPage.Name, ConfigurationPage.Name);
-        Command command = new("manual", "Print a manual page: dcp manual dcp.ini | man -l -") { page };
+        Command command = new("manual", "Print a man page: dcp manual dcp.ini | man -l -") { page };
         command.Hidden = true;
         command.SetAction(parsed =>
         {

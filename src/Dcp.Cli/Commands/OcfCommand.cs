@@ -18,7 +18,7 @@ internal static class OcfCommand
         {
             Description = "start, stop, monitor, reload, meta-data or validate-all",
         };
-        Command command = new("ocf", "A resource agent of Pacemaker's; parameters come from the environment.")
+        Command command = new("ocf", "Run a Pacemaker resource agent, with parameters from the environment.")
         {
             agent,
             action,

@@ -49,12 +49,12 @@ internal static class PgBouncerCommand
             if (given.Tokens is [var token] && token.Value.StartsWith('-') && !File.Exists(token.Value))
                 given.AddError($"unrecognized option '{token.Value}'");
         });
-        Option<bool> quiet = new("--quiet", "-q") { Description = "No messages on standard error." };
-        Option<bool> verbose = new("--verbose", "-v") { Description = "Log more.", Arity = ArgumentArity.Zero };
-        Option<bool> reboot = new("--reboot", "-R") { Description = "Take over the sockets of the running process." };
-        Option<bool> daemon = new("--daemon", "-d") { Description = "Continue in the background." };
-        Option<string?> user = new("--user", "-u") { Description = "Change to this user of the system." };
-        RootCommand root = new("Connection pooling for PostgreSQL and CockroachDB: dcp, with PgBouncer's command line.")
+        Option<bool> quiet = new("--quiet", "-q") { Description = "Do not log to stderr." };
+        Option<bool> verbose = new("--verbose", "-v") { Description = "Log more detail.", Arity = ArgumentArity.Zero };
+        Option<bool> reboot = new("--reboot", "-R") { Description = "Do an online restart." };
+        Option<bool> daemon = new("--daemon", "-d") { Description = "Run in the background." };
+        Option<string?> user = new("--user", "-u") { Description = "Run as this operating system user." };
+        RootCommand root = new("dcp, a connection pooler for PostgreSQL and CockroachDB, with PgBouncer's options.")
         {
             file,
             quiet,

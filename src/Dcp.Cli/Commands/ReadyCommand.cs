@@ -18,7 +18,7 @@ internal static class ReadyCommand
     {
         Command command = new(
             "ready",
-            "Ask whether the dcp on this host accepts logins: a health check for containers."
+            "Check whether the local dcp accepts logins. Use this as a container health check."
         );
         SourceArgument source = new("FILE", variables);
         source.AddTo(command);

@@ -11,7 +11,7 @@ internal static class SecretCommand
     {
         Command command = new(
             "secret",
-            "Hash the password on the first line of the input with SCRAM-SHA-256, for [web] and auth_file."
+            "Hash a password. Reads the first line of stdin and prints a SCRAM secret for [web] or auth_file."
         );
         command.SetAction((_, cancellation) => RunAsync(cancellation));
         return command;
@@ -20,17 +20,17 @@ internal static class SecretCommand
     private static async Task<int> RunAsync(CancellationToken cancellation)
     {
         if (!Console.IsInputRedirected)
-            await Console.Error.WriteAsync("password (it is shown while you type; a pipe hides it): ");
+            await Console.Error.WriteAsync("Password (visible as you type; use a pipe to hide it): ");
         var password = await Console.In.ReadLineAsync(cancellation);
         if (string.IsNullOrEmpty(password))
         {
-            await Console.Error.WriteLineAsync("dcp: there is no password on the first line of the input");
+            await Console.Error.WriteLineAsync("dcp: expected a password on the first line of stdin");
             return ExitCode.BadInput;
         }
 
         Console.WriteLine(ScramVerifier.Create(Encoding.UTF8.GetBytes(password)));
         await Console.Error.WriteLineAsync(
-            "dcp: in auth_file, this secret reaches a database only if the database has the same one. Set it there "
+            "dcp: dcp can log in to a database with this secret only if the database stores the same one. Set it there "
                 + "with ALTER ROLE name PASSWORD 'SCRAM-SHA-256$...', or copy rolpassword from pg_authid instead."
         );
         return ExitCode.Done;

@@ -20,34 +20,34 @@ internal static class ServeCommand
 
     private static readonly Option<bool> s_quiet = new("--quiet", "-q")
     {
-        Description = "Log to logfile only, not to stderr.",
+        Description = "Do not log to stderr.",
     };
-    private static readonly Option<bool> s_verbose = new("--verbose", "-v") { Description = "Log more." };
+    private static readonly Option<bool> s_verbose = new("--verbose", "-v") { Description = "Log more detail." };
 
     private static readonly Option<bool> s_reboot = new("--reboot", "-R")
     {
-        Description = "Take over the sockets of the running process, which then ends.",
+        Description = "Do an online restart: take over from the running process, which then exits.",
     };
 
     private static readonly Option<bool> s_daemon = new("--daemon", "-d")
     {
-        Description = "Continue in the background once everything is up.",
+        Description = "Run in the background once startup has succeeded.",
     };
 
     private static readonly Option<string?> s_user = new("--user", "-u")
     {
-        Description = "Change to this user of the system (the setting user).",
+        Description = "Run as this operating system user. Overrides the user setting.",
     };
 
     private static readonly Option<bool> s_supervised = new(SuperviseCommand.Supervised)
     {
-        Description = "End with the supervisor.",
+        Description = "Exit when the supervisor exits.",
         Hidden = true,
     };
 
     internal static Command Create(EnvironmentVariables variables)
     {
-        Command command = new(Name, "Run the pooler, from a configuration file or a database's URL.")
+        Command command = new(Name, "Run the pooler with a configuration file or a database URL.")
         {
             s_quiet,
             s_verbose,
@@ -130,7 +130,7 @@ internal static class ServeCommand
             if (supervised)
                 _ = pooler.Log.WatchAsync(EndWithSupervisorAsync(pooler), "supervisor");
             if (takeOver && arrival is null)
-                pooler.Log.Note("no process to take over was found: started as usual");
+                pooler.Log.Note("no running process to take over from, starting normally");
             pooler.SharesSockets = false;
             arrival?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Renew);
             if (arrival is null)
@@ -168,7 +168,8 @@ internal static class ServeCommand
             && OwnVariables.SettingsIn(EnvironmentVariables.OfProcess()).ToArray() is [_, ..] names
         )
             pooler.Log.Note(
-                $"ignoring {string.Join(", ", names)}: variables apply to a file only with {EnvironmentVariables.Override}=1"
+                $"ignoring {string.Join(", ", names)}: variables override a configuration file only "
+                    + $"with {EnvironmentVariables.Override}=1"
             );
     }
 
@@ -184,8 +185,8 @@ internal static class ServeCommand
     private static Task<IArrival?> ArriveAsync(PoolerSettings settings) =>
         ManagedPooler.Is(settings)
             ? throw new IOException(
-                "Pacemaker runs this dcp, and would take it for dead after a takeover; 'dcp cluster restart' "
-                    + "starts the new program here, without losing a transaction"
+                "Pacemaker manages this dcp and would treat an online restart as a crash; use 'dcp cluster restart', "
+                    + "which drains this host first"
             )
             : Arrival.AskAsync(settings);
 
@@ -207,14 +208,14 @@ internal static class ServeCommand
         if (settings.PidFile.Length == 0)
         {
             await Console.Error.WriteLineAsync(
-                "dcp: -d needs a pidfile in the configuration: otherwise no command could find the process"
+                "dcp: -d requires pidfile to be set, so that other commands can find the process"
             );
             return ExitCode.BadInput;
         }
 
         if (settings is { LogFile.Length: 0, Syslog: false })
             await Console.Error.WriteLineAsync(
-                "dcp: there is neither a logfile nor syslog in the configuration: what dcp says will be lost"
+                "dcp: neither logfile nor syslog is set, so log messages will be lost"
             );
         List<string> command = [.. OwnCommand.SameName, "serve", "--quiet"];
         if (source.File is not null)

@@ -9,8 +9,8 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
     private readonly Argument<string?> _file = new(name)
     {
         Description =
-            $"A file in PgBouncer's dialect, or a database as {DatabaseUrl.Form}. Without one, dcp reads "
-            + "DATABASE_URL: see 'dcp help environment'.",
+            $"A file in pgbouncer.ini format, or a database URL ({DatabaseUrl.Form}). If omitted, dcp reads "
+            + "DATABASE_URL. See 'dcp help environment'.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -21,9 +21,9 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
         {
             var file = result.GetValue(_file);
             if (file is not null && variables.HasAny(EnvironmentVariables.CommandLine))
-                result.AddError("name either a configuration file or a URL, not both");
+                result.AddError("specify either a configuration file or a URL, not both");
             else if (file is "" || ConfigSource.Find(file, variables) is null)
-                result.AddError("name a configuration file or a database's URL, or set DATABASE_URL");
+                result.AddError("specify a configuration file or a database URL, or set DATABASE_URL");
         });
     }
 

@@ -19,14 +19,14 @@ internal static class SuperviseCommand
 
     private static readonly Argument<FileInfo> s_file = new("file")
     {
-        Description = "Configuration in PgBouncer's dialect.",
+        Description = "Configuration file in pgbouncer.ini format.",
     };
 
     internal static Command Create()
     {
         Command command = new(
             Name,
-            "Run the pooler, and start it again at once if it crashes; new clients wait meanwhile."
+            "Run the pooler and restart it if it crashes. New clients wait during the restart."
         )
         {
             s_file,

@@ -16,18 +16,18 @@ internal static class TopCommand
         ConsoleOptions console = new("dcp top");
         Option<double> interval = new("--interval", "-i")
         {
-            Description = "Seconds between two looks.",
+            Description = "Refresh interval in seconds.",
             DefaultValueFactory = _ => 1,
         };
         interval.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<double>() is not (>= 0.1 and <= 3600))
-                result.AddError("--interval is 0.1 to 3600 seconds.");
+                result.AddError("--interval must be between 0.1 and 3600 seconds.");
         });
-        Option<bool> once = new("--once") { Description = "Print what happened within one interval, and end." };
+        Option<bool> once = new("--once") { Description = "Print a snapshot of one interval and exit." };
         Command command = new(
             "top",
-            "Watch a running dcp in the terminal. A password is taken from CONNINFO, PGPASSWORD, or the file that PGPASSFILE names (~/.pgpass)."
+            "Monitor a running dcp. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
             console.Words,
@@ -42,10 +42,10 @@ internal static class TopCommand
                 var output = parsed.InvocationConfiguration.Output;
                 var (settings, rest) = console.Read(parsed);
                 if (rest.Length > 0)
-                    throw new WorkloadInputException($"'{rest[0]}' is one word too many");
+                    throw new WorkloadInputException($"unexpected argument '{rest[0]}'");
                 var isOnce = parsed.GetValue(once);
                 if (!isOnce && Console.IsOutputRedirected)
-                    throw new WorkloadInputException("this is no terminal; --once prints one look");
+                    throw new WorkloadInputException("stdout is not a terminal; use --once to print a snapshot");
                 using TopReader reader = new(settings, TimeProvider.System);
                 TopProgram program = new(reader, TimeSpan.FromSeconds(parsed.GetValue(interval)), TimeProvider.System);
                 try
@@ -58,7 +58,7 @@ internal static class TopCommand
                 }
                 catch (IOException e)
                 {
-                    throw new WorkloadFailedException($"the console at {settings.Shown} was lost: {e.Message}", e);
+                    throw new WorkloadFailedException($"lost the connection to {settings.Shown}: {e.Message}", e);
                 }
 
                 return ExitCode.Done;

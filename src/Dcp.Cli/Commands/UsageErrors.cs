@@ -38,7 +38,7 @@ internal static partial class UsageErrors
         var command = parsed.CommandResult.Command;
         var unmatched = parsed.UnmatchedTokens is [var word, ..] ? word : null;
         var lines = (MistypedOption(parsed) ?? unmatched) is { } first
-            ? [$"{NameOf(parsed)} does not know '{first}'{Suggest(command, first)}"]
+            ? [$"unrecognized argument '{first}'{Suggest(command, first)}"]
             : parsed.Errors.Select(error => Plain(error.Message)).Distinct();
         return $"{string.Concat(lines.Select(line => $"dcp: {line}\n"))}See '{NameOf(parsed)} --help'.\n";
     }
@@ -67,15 +67,16 @@ internal static partial class UsageErrors
     {
         var choice = NotOneOf().Match(message);
         if (choice.Success)
-            return $"'{choice.Groups["word"].Value}' is not allowed; one of {string.Join(", ", Word().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value))} is";
+            return $"invalid value '{choice.Groups["word"].Value}'; expected one of: "
+                + string.Join(", ", Word().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value));
         var match = NotOfItsType().Match(message);
         if (!match.Success)
             return message.TrimEnd('.');
         var kind =
-            match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "whole number"
+            match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "integer"
             : match.Groups["type"].Value.Contains("Double", StringComparison.Ordinal) ? "number"
-            : "value of its kind";
-        return $"{match.Groups["option"].Value}: '{match.Groups["word"].Value}' is no {kind}";
+            : "value";
+        return $"{match.Groups["option"].Value}: '{match.Groups["word"].Value}' is not a valid {kind}";
     }
 
     [GeneratedRegex("^Argument '(?<word>.*)' not recognized\\. Must be one of:(?<words>.*)$", RegexOptions.Singleline)]

@@ -9,15 +9,15 @@ internal static class ConfigurationPage
 
     internal static string Write()
     {
-        ManualText page = new(Name, 5, "configuration of dcp");
+        ManualText page = new(Name, 5, "configuration file for dcp");
         page.Section("DESCRIPTION");
         page.Paragraph(
-            "A file in the dialect of PgBouncer's `pgbouncer.ini`, which can be given in its place. "
-                + "`dcp check` FILE names every problem with its line."
+            "The file has the format of PgBouncer's `pgbouncer.ini`, and dcp also accepts an existing one. "
+                + "`dcp check` FILE reports each problem with its line number."
         );
         page.Example(
             """
-            ; a comment stands on a line of its own
+            ; comments must be on their own line
             [databases]
             app = host=10.0.0.11,10.0.0.12 port=5432 pool_size=20
             reports = host=10.0.0.12 user=reporter password='it''s secret'
@@ -29,7 +29,7 @@ internal static class ConfigurationPage
             """
         );
         page.Paragraph(
-            "Times take ms, s, min, h or d, and sizes kB, MB or GB. `%include` FILE reads another file in place."
+            "Time units are ms, s, min, h and d. Size units are kB, MB and GB. `%include` FILE inserts another file."
         );
         page.Section("[pgbouncer]");
         foreach (var setting in SettingsTable.All)
@@ -37,23 +37,23 @@ internal static class ConfigurationPage
                 setting.Name,
                 Text(setting.Allowed, setting.Meaning, setting.NoEffect)
                     + (setting.Default is { Length: > 0 } value ? $" Default: {value}." : "")
-                    + (setting.Changeable ? "" : " A change needs a restart.")
+                    + (setting.Changeable ? "" : " Changing it requires a restart.")
             );
         Keys(
             page,
             "[databases]",
-            "An entry is NAME = KEY=VALUE KEY=VALUE; the name * stands for all others.",
+            "Each entry has the form NAME = KEY=VALUE ... The name * matches any database that is not listed.",
             DatabaseKeys.All
         );
-        Keys(page, "[users]", "An entry is NAME = KEY=VALUE KEY=VALUE.", UserKeys.All);
-        Keys(page, "[peers]", "An entry is NUMBER = KEY=VALUE KEY=VALUE.", PeerKeys.All);
-        Keys(page, "[frontend NAME]", "An address whose connections are passed on as they are.", FrontendKeys.All);
-        Keys(page, "server NAME, in [frontend NAME]", "A host to which connections are passed on.", TargetKeys.All);
-        Keys(page, "[web]", "A page that shows what dcp does, and lets operators act.", WebKeys.All);
-        Keys(page, "[metrics]", "Metrics that are sent by OTLP.", MetricsKeys.All);
+        Keys(page, "[users]", "Each entry has the form NAME = KEY=VALUE ...", UserKeys.All);
+        Keys(page, "[peers]", "Each entry has the form NUMBER = KEY=VALUE ...", PeerKeys.All);
+        Keys(page, "[frontend NAME]", "A listener that forwards TCP connections without pooling.", FrontendKeys.All);
+        Keys(page, "server NAME, in [frontend NAME]", "A host that the frontend forwards to.", TargetKeys.All);
+        Keys(page, "[web]", "The web dashboard, for monitoring and administration.", WebKeys.All);
+        Keys(page, "[metrics]", "Metrics export over OTLP.", MetricsKeys.All);
         page.Section("SEE ALSO");
         page.Paragraph(
-            "`dcp`(1). `dcp help` PAGE shows the pages named docs/PAGE.md. They are also in /usr/share/doc/dcp/docs."
+            "`dcp`(1). `dcp help` PAGE shows the page docs/PAGE.md. The pages are also in /usr/share/doc/dcp/docs."
         );
         return page.ToString();
     }
@@ -68,5 +68,5 @@ internal static class ConfigurationPage
     }
 
     private static string Text(string allowed, string meaning, string? noEffect) =>
-        $"{meaning} Takes {allowed}.{(noEffect is null ? "" : $" Accepted without effect: {noEffect}.")}";
+        $"{meaning} Value: {allowed}.{(noEffect is null ? "" : $" Accepted but has no effect: {noEffect}.")}";
 }

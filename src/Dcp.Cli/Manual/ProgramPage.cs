@@ -10,27 +10,27 @@ internal static class ProgramPage
 
     internal static string Write(RootCommand root)
     {
-        ManualText page = new(Name, 1, "distributed connection pooling for PostgreSQL and CockroachDB");
+        ManualText page = new(Name, 1, "distributed connection pooler for PostgreSQL and CockroachDB");
         page.Section("SYNOPSIS");
         page.Paragraph("`dcp serve` FILE");
         page.Paragraph("`dcp check` FILE");
         page.Paragraph("`dcp` COMMAND [ARGUMENTS] [OPTIONS]");
         page.Section("DESCRIPTION");
         page.Paragraph(
-            "dcp stands in front of a database and serves thousands of clients over a few dozen connections. "
-                + "It reads PgBouncer's configuration and speaks its console's language, balances between hosts, "
-                + "and moves a floating address between its own."
+            "dcp is a connection pooler that serves thousands of clients over a few dozen server connections. "
+                + "It supports PgBouncer's configuration and admin console, balances load across database hosts, "
+                + "and fails over a virtual IP address between its own nodes."
         );
-        page.Paragraph("Called by the name `pgbouncer`, by a link or a copy, it takes PgBouncer's command line.");
+        page.Paragraph("When invoked as `pgbouncer` through a link or a copy, it accepts PgBouncer's options.");
         page.Section("COMMANDS");
         foreach (var command in root.Subcommands.Where(command => !command.Hidden))
             Describe(page, command, Name);
         page.Section("EXIT STATUS");
-        page.Entry("0", "Done, or ended as told.");
-        page.Entry("1", "The input or the configuration is wrong.");
-        page.Entry("2", "The command line is wrong.");
-        page.Entry("3", "A database, an address, a file or a right could not be had.");
-        page.Entry("4", "A check or a drill found a violation.");
+        page.Entry("0", "Success, or a requested shutdown.");
+        page.Entry("1", "Invalid input or configuration.");
+        page.Entry("2", "Invalid command line.");
+        page.Entry("3", "External failure (database, address, file or privilege).");
+        page.Entry("4", "A check or drill found a violation, or a cluster has a problem.");
         page.Section("SEE ALSO");
         page.Paragraph("`dcp.ini`(5). `dcp help manual` lists the pages of the manual, and `dcp help` PAGE shows one.");
         return page.ToString();

@@ -166,8 +166,8 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     private string Keys(int below)
     {
         if (_isTyping)
-            return $"filter: {_filter}_   Enter keeps it, Esc removes it";
-        var filter = _filter.Length > 0 ? $"filter: {_filter}, Esc removes it" : "/ filter";
+            return $"filter: {_filter}_   Enter to apply, Esc to clear";
+        var filter = _filter.Length > 0 ? $"filter: {_filter} (Esc to clear)" : "/ filter";
         var more = below > 0 || _scroll > 0 ? $"   {below} more lines: arrows, PgDn" : "";
         return $"q quit   s sorted by {_order.ToString().ToLowerInvariant()}   {filter}{more}";
     }

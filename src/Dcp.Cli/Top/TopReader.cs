@@ -72,7 +72,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
         {
             Dispose();
             if (e is OperationCanceledException && !cancellation.IsCancellationRequested)
-                throw new IOException("the console does not answer", e);
+                throw new IOException("the console is not responding", e);
 
             // The last words of a dcp that ends.
             if (e is ServerErrorException)

@@ -26,7 +26,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
     {
         var pools = Pools().ToList();
         var state =
-            isOld ? new TopCell("no answer since", TopShade.Bad)
+            isOld ? new TopCell("no response since", TopShade.Bad)
             : now.Find("STATE", ("key", "paused"))?.Text("value") == "yes" ? new TopCell("paused", TopShade.Warning)
             : now.Find("STATE", ("key", "suspended"))?.Text("value") == "yes"
                 ? new TopCell("suspended", TopShade.Warning)
@@ -45,7 +45,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             new($"{TopNumbers.Count(waiting)} waiting", waiting > 0 ? TopShade.Warning : TopShade.Plain),
             $"   servers {TopNumbers.Count(pools.Sum(pool => pool.Number("sv_active")))} active "
                 + $"{TopNumbers.Count(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
-                + (cleaning > 0 ? $" {TopNumbers.Count(cleaning)} cleaning" : ""),
+                + (cleaning > 0 ? $" {TopNumbers.Count(cleaning)} resetting" : ""),
         ];
         var rates =
             $"{Rate("xact_count")} tx/s  {Rate("query_count")} queries/s   in "
@@ -99,7 +99,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             ">SIZE",
             ">TX/S",
             new(">QUERIES/S", 1),
-            new(">CLEANING", 2),
+            new(">RESETTING", 2),
             new(">LOGIN", 2),
             new("MODE", 3)
         );
@@ -138,7 +138,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
     private TopTable HolderTable()
     {
         TopTable table = new(
-            "HOLDS A SERVER",
+            "SERVER HELD BY",
             new(">CLIENT", 2),
             new("POOL", 3),
             new(">PID", 1),

@@ -13,10 +13,10 @@ internal sealed class TopStateCosts(TopReading? before, TopReading now, double s
     {
         TopTable table = new(
             "SESSION STATE",
-            ">QUESTIONS/S",
-            ">CLEANINGS/S",
+            ">STATE QUERIES/S",
+            ">RESETS/S",
             new(">RESTORES/S", 1),
-            new(">OWN ANSWERS/S", 2)
+            new(">ANSWERED BY DCP/S", 2)
         );
         foreach (var (row, rate) in Rates("STATE_COSTS"))
         {
@@ -36,7 +36,7 @@ internal sealed class TopStateCosts(TopReading? before, TopReading now, double s
     /// <summary>A reason has its own line, because it does not fit next to its statement.</summary>
     internal TopTable CauseTable()
     {
-        TopTable table = new("CAUSED IN", new(">QUESTIONS/S", 1), new(">CLEANINGS/S", 2), "STATEMENT");
+        TopTable table = new("STATE CAUSES", new(">STATE QUERIES/S", 1), new(">RESETS/S", 2), "STATEMENT");
         foreach (var (row, rate) in Rates("STATE_CAUSES").Where(one => Cost(one.Rate) > 0).Take(MostCauses))
         {
             table.Add(

@@ -7,35 +7,35 @@ using Npgsql;
 namespace Dcp.Terminal;
 
 /// <summary>
-/// TLS for a <see cref="Client.SimpleQueryClient"/>, started before its login. As with libpq, the sslmode decides
-/// whether it is required and how the certificate is verified.
+/// Negotiates TLS for a <see cref="Client.SimpleQueryClient"/> before it logs in. As in libpq, sslmode determines
+/// whether TLS is required and how the certificate is verified.
 /// </summary>
-/// <param name="host">The name that a certificate must be for.</param>
+/// <param name="host">The host name that the certificate must match.</param>
 /// <param name="rootCertificate">
-/// File of the authorities that are trusted for verify-ca and verify-full; null: the system's.
+/// The CA file for verify-ca and verify-full; null uses the system's trust store.
 /// </param>
 internal sealed class ClientEncryption(SslMode mode, string host, string? rootCertificate)
 {
-    /// <summary>The same stream where neither side insists.</summary>
-    /// <exception cref="IOException">The server has no TLS, or a certificate that will not do.</exception>
+    /// <summary>Returns the encrypted stream, or the original one if TLS is not used.</summary>
+    /// <exception cref="IOException">Required TLS is unavailable, or the certificate is invalid.</exception>
     public async Task<Stream> BeginAsync(Stream stream, CancellationToken cancellation)
     {
         if (mode is SslMode.Disable or SslMode.Allow)
             return stream;
 
-        // The length, and the code of an SSLRequest:
+        // The length and code of an SSLRequest:
         // https://www.postgresql.org/docs/current/protocol-message-formats.html
         byte[] request = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
         await stream.WriteAsync(request, cancellation);
 
-        // Exactly one byte: unencrypted data after it must not be read as if it had arrived through TLS.
+        // Read exactly one byte, so that plaintext after it cannot be mistaken for data received over TLS.
         var answer = new byte[1];
         await stream.ReadExactlyAsync(answer, cancellation);
         if (answer[0] != (byte)'S')
         {
             return mode == SslMode.Prefer
                 ? stream
-                : throw new IOException($"the server has no TLS, and sslmode={Word(mode)} asks for it");
+                : throw new IOException($"the server does not support TLS, but sslmode={Word(mode)} requires it");
         }
 
         SslStream encrypted = new(stream);
@@ -56,7 +56,7 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
         SslClientAuthenticationOptions options = new() { TargetHost = host };
         if (mode is not (SslMode.VerifyCA or SslMode.VerifyFull))
         {
-#pragma warning disable CA5359 // sslmode=prefer and require are against listeners only, as in libpq
+#pragma warning disable CA5359 // As in libpq, prefer and require only protect against passive eavesdropping.
             options.RemoteCertificateValidationCallback = (_, _, _, _) => true;
 #pragma warning restore CA5359
             return options;

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Dcp.Terminal;
 
-/// <summary>Settings of Npgsql for a <see cref="SimpleQueryClient"/>.</summary>
+/// <summary>Converts Npgsql's settings to those of a <see cref="SimpleQueryClient"/>.</summary>
 internal static class ClientSettings
 {
     /// <param name="applicationName">Default application name.</param>

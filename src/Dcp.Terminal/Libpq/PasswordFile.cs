@@ -4,10 +4,10 @@ using Npgsql;
 namespace Dcp.Terminal;
 
 /// <summary>
-/// A file of passwords as libpq reads it, <c>~/.pgpass</c> unless PGPASSFILE or <c>passfile</c> names another
-/// (https://www.postgresql.org/docs/current/libpq-pgpass.html): lines of <c>host:port:database:user:password</c>, of
-/// which the first that fits counts. A field that is <c>*</c> fits everything; a backslash takes the meaning of the
-/// next character away.
+/// Reads libpq's password file, which is <c>~/.pgpass</c> unless PGPASSFILE or <c>passfile</c> is set
+/// (https://www.postgresql.org/docs/current/libpq-pgpass.html). Lines have the form
+/// <c>host:port:database:user:password</c>, and the first match wins. A field of <c>*</c> matches anything, and a
+/// backslash escapes the next character.
 /// </summary>
 internal static class PasswordFile
 {
@@ -15,11 +15,11 @@ internal static class PasswordFile
     private const UnixFileMode ForOthers = (UnixFileMode)0b000_111_111;
 
     /// <summary>
-    /// Directories of sockets that a client takes where no host is named; their passwords stand under <c>localhost</c>.
+    /// Default socket directories. Their passwords are listed under <c>localhost</c>.
     /// </summary>
     private static readonly string[] s_usualSockets = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
 
-    /// <summary>The file that counts for these settings, or null where there is no home.</summary>
+    /// <summary>The password file for these settings; null if none is set and there is no home directory.</summary>
     public static string? PathFor(NpgsqlConnectionStringBuilder settings)
     {
         if (settings.Passfile is { Length: > 0 } named)
@@ -31,9 +31,9 @@ internal static class PasswordFile
     }
 
     /// <summary>
-    /// The password, or null: there is no such file, none of its lines fits, or it may not be trusted.
+    /// Returns the password, or null if the file is missing, is insecure or has no matching line.
     /// </summary>
-    /// <param name="warn">Gets a message if a file exists but was ignored, as libpq prints.</param>
+    /// <param name="warn">Receives libpq's warning if the file exists but is ignored.</param>
     public static string? Find(string path, NpgsqlConnectionStringBuilder settings, Action<string> warn)
     {
         try
@@ -80,7 +80,7 @@ internal static class PasswordFile
         return null;
     }
 
-    /// <summary>Takes a field and its colon off the line. False: it is another one, or the line ends with it.</summary>
+    /// <summary>Consumes a field and its colon. False if the field does not match or ends the line.</summary>
     private static bool SkipField(ref ReadOnlySpan<char> rest, string wanted)
     {
         if (rest.StartsWith("*:"))
@@ -107,7 +107,7 @@ internal static class PasswordFile
         return false;
     }
 
-    /// <summary>The last field: up to a colon that stands for itself.</summary>
+    /// <summary>Reads the last field, up to the first unescaped colon.</summary>
     private static string Field(ReadOnlySpan<char> rest)
     {
         StringBuilder field = new();

@@ -3,9 +3,9 @@ using Npgsql;
 namespace Dcp.Terminal;
 
 /// <summary>
-/// A connection URI as libpq reads it: <c>postgresql://user:password@host:port/database?sslmode=…</c>
-/// (https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-URIS), also with several hosts, among
-/// which connections are spread by <c>load_balance_hosts</c>.
+/// A libpq connection URI: <c>postgresql://user:password@host:port/database?sslmode=…</c>
+/// (https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-URIS). It may list several hosts, which
+/// <c>load_balance_hosts</c> balances connections across.
 /// </summary>
 internal sealed class PostgresUri
 {
@@ -20,30 +20,29 @@ internal sealed class PostgresUri
         Ignored = [.. settings.Ignored];
     }
 
-    /// <summary>The URI with its secrets left out: what may be shown and kept.</summary>
+    /// <summary>The URI without its passwords, which is safe to display and store.</summary>
     public string WithoutPassword { get; }
 
     /// <summary>
-    /// The same for Npgsql, with the first of the hosts. Not pooled: a workload's connection is a real one.
+    /// Npgsql's settings for the first host. Pooling is off, so that each workload connection is a physical one.
     /// </summary>
     public NpgsqlConnectionStringBuilder Settings { get; }
 
-    /// <summary>Hosts with their ports, one at least.</summary>
+    /// <summary>The hosts and their ports; never empty.</summary>
     public IReadOnlyList<(string Host, int Port)> Hosts { get; }
 
     /// <summary>
-    /// Connections are distributed over the hosts in turn; otherwise all go to the first host that can be reached.
+    /// True if connections are distributed round-robin; false if all go to the first reachable host.
     /// </summary>
     public bool IsSpread { get; }
 
-    /// <summary>Parameters that change nothing here.</summary>
+    /// <summary>Parameters that are accepted but have no effect.</summary>
     public IReadOnlyList<string> Ignored { get; }
 
-    /// <exception cref="WorkloadInputException">Not a valid URI; the message has the reason, but not the
-    /// password.</exception>
+    /// <exception cref="WorkloadInputException">The URI is invalid. The message omits the password.</exception>
     public static PostgresUri Parse(string uri) => Parse(uri, new PostgresUriSettings());
 
-    /// <summary>The same for a pooler's console: its database and port where none are named.</summary>
+    /// <summary>Parses the URI of an admin console, with the console's default database and port.</summary>
     public static PostgresUri ParseConsole(string uri) => Parse(uri, ConsoleSettings());
 
     public static PostgresUriSettings ConsoleSettings() => new("pgbouncer", 6432);
@@ -52,7 +51,7 @@ internal sealed class PostgresUri
     {
         var scheme = Schemes.FirstOrDefault(s => uri.StartsWith(s, StringComparison.OrdinalIgnoreCase))
             ?? throw new WorkloadInputException(
-                "the URI has to begin with postgresql://, as in postgresql://user:password@host:5432/database"
+                "the URI must begin with postgresql://, as in postgresql://user:password@host:5432/database"
             );
         var (location, query) = CutAt(uri[scheme.Length..], '?');
         var (authority, database) = CutAt(location, '/');
@@ -105,20 +104,20 @@ internal sealed class PostgresUri
 
         var end = text.IndexOf(']', StringComparison.Ordinal);
         if (end < 0)
-            throw new WorkloadInputException($"the URI's host '{text}' lacks its ']'");
+            throw new WorkloadInputException($"missing ']' in the URI's host '{text}'");
         var rest = text[(end + 1)..];
         return (text[1..end], rest.StartsWith(':') ? rest[1..] : null);
     }
 
     private static string Decode(string text)
     {
-        // Uri.UnescapeDataString leaves a broken escape as it is; libpq refuses it.
+        // Uri.UnescapeDataString ignores an invalid escape, but libpq rejects it.
         for (var i = 0; i < text.Length; i++)
         {
             var isEscape =
                 i + 2 < text.Length && char.IsAsciiHexDigit(text[i + 1]) && char.IsAsciiHexDigit(text[i + 2]);
             if (text[i] == '%' && !isEscape)
-                throw new WorkloadInputException("the URI has a '%' that two hexadecimal digits do not follow");
+                throw new WorkloadInputException("'%' in the URI must be followed by two hexadecimal digits");
         }
 
         return Uri.UnescapeDataString(text);

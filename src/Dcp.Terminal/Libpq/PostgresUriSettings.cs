@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.Terminal;
 
-/// <summary>Turns libpq's parameters, by name, into Npgsql's.</summary>
+/// <summary>Converts libpq's connection parameters to Npgsql's.</summary>
 /// <param name="database">Default database; null for the user's name, as in libpq.</param>
 /// <param name="port">Default port.</param>
 internal sealed class PostgresUriSettings(string? database = null, int port = 5432)
@@ -12,14 +12,14 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         "host, port, dbname, user, password, passfile, sslmode, sslnegotiation, sslrootcert, sslcert, sslkey, sslpassword, channel_binding, connect_timeout, "
         + "application_name, options, load_balance_hosts";
 
-    /// <summary>libpq's word for the authorities that the system trusts.</summary>
+    /// <summary>The sslrootcert value that selects the system's trust store.</summary>
     private const string SystemAuthorities = "system";
 
-    /// <summary>The longest that Npgsql waits, in seconds, if it does not wait for ever.</summary>
+    /// <summary>The longest finite timeout that Npgsql accepts, in seconds.</summary>
     private const int LongestTimeout = 1024;
 
     /// <summary>
-    /// libpq's other parameters, then those that Supabase and Vercel put into theirs for Prisma and node-postgres.
+    /// libpq's other parameters, then those that Supabase and Vercel add for Prisma and node-postgres.
     /// </summary>
     private static readonly HashSet<string> s_ignored =
     [
@@ -56,8 +56,8 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         "uselibpqcompat",
     ];
 
-    // A login behind a pooler whose database is busy may take long, and is measured rather than cut off; a query has no
-    // limit at all.
+    // Logging in through a pooler can be slow when the database is busy, and that should be measured rather than cut
+    // short. Queries have no timeout.
     private readonly NpgsqlConnectionStringBuilder _settings = new()
     {
         SslMode = SslMode.Prefer,
@@ -75,20 +75,20 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     private bool _trustsSystem;
     private string? _sslMode;
 
-    /// <summary>Parameters that change nothing here, in their order.</summary>
+    /// <summary>Parameters that are accepted but have no effect, in the order given.</summary>
     public IList<string> Ignored { get; } = [];
 
     /// <summary>
-    /// Connections are shared by the hosts (<c>load_balance_hosts=random</c>), and not all the first's that can be
-    /// reached.
+    /// True if connections are distributed across the hosts (<c>load_balance_hosts=random</c>); false if all go to the
+    /// first reachable host.
     /// </summary>
     public bool IsSpread { get; private set; }
 
-    /// <summary>Hosts with their ports. After <see cref="Build"/>.</summary>
+    /// <summary>The hosts and their ports. Valid after <see cref="Build"/>.</summary>
     public IReadOnlyList<(string Host, int Port)> Hosts =>
         [.. _hosts.Select((host, i) => (host, _ports[_ports.Length == 1 ? 0 : i]))];
 
-    /// <exception cref="WorkloadInputException">The parameter is not known, or its value not allowed.</exception>
+    /// <exception cref="WorkloadInputException">The parameter is unknown or its value is invalid.</exception>
     public void Set(string name, string value)
     {
         switch (name)
@@ -134,11 +134,11 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
             case var other when SetTls(other, value):
                 break;
             default:
-                throw new WorkloadInputException($"the URI's parameter '{name}' is not known; these are: {Known}");
+                throw new WorkloadInputException($"unknown URI parameter '{name}'; supported parameters: {Known}");
         }
     }
 
-    /// <summary>False: the parameter is none about encryption.</summary>
+    /// <summary>Returns false if this is not a TLS parameter.</summary>
     private bool SetTls(string name, string value)
     {
         switch (name)
@@ -185,18 +185,18 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     }
 
     /// <summary>The settings for the first host.</summary>
-    /// <exception cref="WorkloadInputException">Hosts and ports do not go together.</exception>
+    /// <exception cref="WorkloadInputException">The hosts, ports or TLS parameters are inconsistent.</exception>
     public NpgsqlConnectionStringBuilder Build()
     {
         if (_ports.Length != 1 && _ports.Length != _hosts.Length)
             throw new WorkloadInputException(
-                $"the URI names {_ports.Length} ports for {_hosts.Length} hosts; one port, or one for each host"
+                $"the URI has {_ports.Length} ports for {_hosts.Length} hosts; specify one port, or one per host"
             );
         if (_hosts.Any(host => host.Length == 0))
-            throw new WorkloadInputException("the URI names a host without a name");
+            throw new WorkloadInputException("the URI has an empty host name");
         if (_trustsSystem && _sslMode is not (null or "verify-full"))
             throw new WorkloadInputException(
-                $"the URI's sslmode '{_sslMode}' does not go with sslrootcert=system, which needs verify-full"
+                $"the URI's sslmode '{_sslMode}' conflicts with sslrootcert=system, which requires verify-full"
             );
         if (_trustsSystem)
             _settings.SslMode = SslMode.VerifyFull;

@@ -3,16 +3,15 @@ using System.Text;
 namespace Dcp.Terminal;
 
 /// <summary>
-/// A table without a frame, as dbworkload prints it (Python's tabulate, <c>simple</c>): dashes under the headings,
-/// nothing but space between columns, none at the end of a line.
+/// A borderless table in the style of dbworkload (the <c>simple</c> format of Python's tabulate). It has dashes under
+/// the headings, spaces between columns, and no trailing spaces.
 /// </summary>
 internal static class SimpleTable
 {
     // A narrower column would be unreadable.
     private const int Least = 20;
 
-    /// <param name="width">Of the terminal: the last column is broken between words to fit it. Null for no
-    /// limit.</param>
+    /// <param name="width">The terminal's width, to which the last column is wrapped; null for no limit.</param>
     public static string Format(
         IReadOnlyList<Column> columns,
         IReadOnlyList<IReadOnlyList<string>> rows,
@@ -44,7 +43,7 @@ internal static class SimpleTable
         return text.ToString();
     }
 
-    /// <summary>Names and values without headings, with the dashes below.</summary>
+    /// <summary>Formats names and values without headings, followed by a line of dashes.</summary>
     public static string FormatPairs(IReadOnlyList<(string Name, string Value)> pairs)
     {
         int[] widths = [pairs.Max(p => p.Name.Length), pairs.Max(p => p.Value.Length)];
@@ -75,6 +74,6 @@ internal static class SimpleTable
 }
 
 /// <summary>
-/// A column of a text table: its heading, and whether its cells are numbers, which stand to the right.
+/// A column of a text table. Numeric columns are right-aligned.
 /// </summary>
 internal readonly record struct Column(string Heading, bool IsNumber = true);

@@ -5,12 +5,12 @@ namespace Dcp.Terminal;
 /// <summary>Fits output to the width of a terminal.</summary>
 public static class TextWidth
 {
-    /// <summary>For files and pipes, which have no width of their own.</summary>
+    /// <summary>The width used for files and pipes.</summary>
     public const int Default = 120;
 
     private const int Least = 40;
 
-    /// <summary>Columns of the terminal that standard output is.</summary>
+    /// <summary>The terminal's width in columns, or the default if stdout is redirected.</summary>
     public static int OfOutput()
     {
         if (Console.IsOutputRedirected)
@@ -21,16 +21,16 @@ public static class TextWidth
         }
         catch (IOException)
         {
-            // A terminal that does not tell.
+            // The terminal does not report its size.
             return Default;
         }
     }
 
-    /// <summary>The same, but null where standard output is no terminal: then nothing has to fit.</summary>
+    /// <summary>The terminal's width in columns, or null (no limit) if stdout is redirected.</summary>
     public static int? OfTerminal() => Console.IsOutputRedirected ? null : OfOutput();
 
-    /// <summary>Breaks a text between words, and within one that is longer than a line.</summary>
-    /// <param name="indent">Begins each line but the first.</param>
+    /// <summary>Wraps text at spaces, and splits words that are longer than a line.</summary>
+    /// <param name="indent">Prefix for every line except the first.</param>
     /// <param name="start">Number of characters already printed on the first line.</param>
     public static string Wrap(string text, int width, string indent = "", int start = 0)
     {

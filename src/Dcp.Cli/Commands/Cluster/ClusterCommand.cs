@@ -8,7 +8,7 @@ namespace Dcp.Cli.Commands.Cluster;
 internal static class ClusterCommand
 {
     internal static Command Create() =>
-        new("cluster", "Run dcp on several hosts with a floating address, by Corosync and Pacemaker.")
+        new("cluster", "Manage a high-availability cluster based on Corosync and Pacemaker.")
         {
             ClusterInitCommand.Create(),
             Join(),
@@ -24,13 +24,13 @@ internal static class ClusterCommand
     internal static Command Acts(this Command command, Func<ParseResult, CancellationToken, Task<int>> act) =>
         command.Runs(
             (parsed, interruption) => act(parsed, interruption.Token),
-            interrupted: "interrupted; all is as it was"
+            interrupted: "interrupted; nothing was changed"
         );
 
     private static Command Join()
     {
-        Argument<FileInfo> bundle = new("bundle") { Description = "What 'dcp cluster init' wrote." };
-        Command command = new("join", "Make this host a member; a rerun changes only what differs.") { bundle };
+        Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
+        Command command = new("join", "Add this host to the cluster. Run it again to apply changes.") { bundle };
         return command.Acts(
             async (parsed, cancellation) =>
             {
@@ -49,10 +49,10 @@ internal static class ClusterCommand
 
     private static Command Apply()
     {
-        Argument<FileInfo> bundle = new("bundle") { Description = "What 'dcp cluster init' wrote." };
+        Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
         Command command = new(
             "apply",
-            "Give the running cluster this bundle's addresses, fence devices and options; only what differs."
+            "Update the running cluster with the bundle's virtual IP addresses, fence devices and options."
         )
         {
             bundle,
@@ -71,13 +71,13 @@ internal static class ClusterCommand
 
     private static Command Move()
     {
-        Argument<string> vip = new("vip") { Description = "vip1, vip2, ..., as status shows them" };
+        Argument<string> vip = new("vip") { Description = "The VIP's name in the status: vip1, vip2, ..." };
         Argument<string?> to = new("to")
         {
-            Description = "The host; by default, another one with the fewest addresses.",
+            Description = "Destination host [default: the other host with the fewest VIPs].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command command = new("move", "Move an address to another host without losing a transaction.") { vip, to };
+        Command command = new("move", "Drain a virtual IP address and move it to another host.") { vip, to };
         return command.Acts(
             async (parsed, _) =>
             {
@@ -91,7 +91,7 @@ internal static class ClusterCommand
     {
         Command command = new(
             "restart",
-            "Restart this host's dcp, with a new program or port: its addresses move away first, and no transaction is lost."
+            "Restart dcp on this host, for an upgrade or a new port. Its VIPs are drained and moved first."
         );
         return command.Acts(
             async (parsed, cancellation) =>
@@ -107,7 +107,7 @@ internal static class ClusterCommand
     {
         Argument<string> state = new("state") { Description = "on or off" };
         state.AcceptOnlyFromAmong("on", "off");
-        Command command = new("maintenance", "Switch Pacemaker's maintenance mode: on, it leaves everything as it is.")
+        Command command = new("maintenance", "Turn maintenance mode on or off. While on, Pacemaker takes no action.")
         {
             state,
         };
@@ -122,7 +122,7 @@ internal static class ClusterCommand
 
     private static Command Leave()
     {
-        Command command = new("leave", "Move everything away from this host and end its membership.");
+        Command command = new("leave", "Move all resources off this host and remove it from the cluster.");
         return command.Acts(
             async (parsed, _) =>
             {
@@ -137,6 +137,6 @@ internal static class ClusterCommand
     private static void RequireRoot()
     {
         if (!Environment.IsPrivilegedProcess)
-            throw new ClusterException("this needs root");
+            throw new ClusterException("this command must be run as root");
     }
 }

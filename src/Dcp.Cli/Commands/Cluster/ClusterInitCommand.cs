@@ -14,11 +14,11 @@ internal static class ClusterInitCommand
 {
     private static readonly Argument<FileInfo> s_file = new("file")
     {
-        Description = "dcp's configuration, with a section [cluster].",
+        Description = "Configuration file with a [cluster] section.",
     };
     private static readonly Option<string> s_output = new("--output", "-o")
     {
-        Description = "Where the bundle is written.",
+        Description = "Output file.",
         HelpName = "BUNDLE",
         DefaultValueFactory = _ => "dcp-cluster.tar",
     };
@@ -27,7 +27,7 @@ internal static class ClusterInitCommand
     {
         Command command = new(
             "init",
-            "Write the bundle with which hosts join: Corosync's and Pacemaker's configuration, key and all."
+            "Create the bundle that hosts use to join. It contains the cluster's configuration and secret key."
         )
         {
             s_file,
@@ -45,7 +45,7 @@ internal static class ClusterInitCommand
         if (config is not null)
         {
             if (config.ClusterEntries.Count == 0)
-                throw new ClusterInputException($"{file} has no section [cluster]");
+                throw new ClusterInputException($"{file} has no [cluster] section");
             (cluster, var more) = ClusterConfigReader.Read(config);
             problems = [.. problems, .. more];
         }
@@ -66,19 +66,21 @@ internal static class ClusterInitCommand
             bundle.Write(output);
         await Console.Out.WriteLineAsync(
             before is null
-                ? $"{output}: cluster {cluster.Name} of {cluster.Nodes.Count} hosts; it holds the key, so keep it secret. On each host: dcp cluster join {Path.GetFileName(output)}"
+                ? $"{output}: cluster {cluster.Name} with {cluster.Nodes.Count} hosts. This file contains the key, "
+                    + $"so keep it secret. On each host, run: dcp cluster join {Path.GetFileName(output)}"
             : differences.Count == 0 ? $"{output}: nothing changed"
             : $"{output}: changed {string.Join(", ", differences)}"
         );
         if (before is not null && bundle.Nodes != before.Nodes)
             await Console.Out.WriteLineAsync(
-                "the hosts have changed: 'dcp cluster leave' on one that goes, 'dcp cluster apply' on one that stays, then 'dcp cluster join' on each that stays, then on each new one"
+                "the hosts have changed: run 'dcp cluster leave' on each removed host, 'dcp cluster apply' on one "
+                    + "remaining host, then 'dcp cluster join' on each remaining host, and finally on each new host"
             );
         foreach (var silent in await HostCheck.SilentAsync(bundle))
-            await Console.Error.WriteLineAsync($"dcp: {silent} does not answer a ping from here");
+            await Console.Error.WriteLineAsync($"dcp: {silent} does not respond to ping from this host");
         if (cluster.Fencing.Count == 0 && cluster.WatchdogSeconds is null)
             await Console.Error.WriteLineAsync(
-                "dcp: fence = none: a host that is cut off keeps its addresses, so two hosts may answer for one"
+                "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
             );
         return ExitCode.Done;
     }

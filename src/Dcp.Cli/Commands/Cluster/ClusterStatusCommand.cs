@@ -11,13 +11,13 @@ namespace Dcp.Cli.Commands.Cluster;
 /// </summary>
 internal static class ClusterStatusCommand
 {
-    private static readonly Option<bool> s_json = new("--json") { Description = "As JSON." };
+    private static readonly Option<bool> s_json = new("--json") { Description = "Print the status as JSON." };
 
     internal static Command Create()
     {
         Command command = new(
             "status",
-            "What is wrong and the command that fixes it; members, quorum, fencing, addresses. Ends with 0 only when all is well."
+            "Show problems and their fixes, members, quorum, fencing and VIPs. Exits with 0 only if healthy."
         )
         {
             s_json,
