@@ -2,12 +2,12 @@ using Dcp.Net;
 
 namespace Dcp.Simulation;
 
-/// <summary>A connection that a <see cref="MemoryReactor"/> calls when there is something to do.</summary>
+/// <summary>A connection that a <see cref="MemoryReactor"/> calls when it has pending work.</summary>
 internal interface IMemoryEnd
 {
-    /// <summary>The connection's reactor, or null between two reactors. Any thread.</summary>
+    /// <summary>The connection's reactor, or null while it migrates. Any thread.</summary>
     MemoryReactor? Home { get; }
 
-    /// <summary>Does part of the possible work, and asks for another turn if some is left.</summary>
+    /// <summary>Does some of the pending work, and requests another turn if any remains.</summary>
     void Work(MemoryChance chance);
 }

@@ -3,5 +3,5 @@ using Dcp.Net;
 
 namespace Dcp.Simulation;
 
-/// <summary>The addresses and processes at the ends of a connection, as one end sees them.</summary>
+/// <summary>The local and remote addresses of a connection, and the peer's credentials.</summary>
 internal sealed record MemoryAddress(EndPoint Local, EndPoint? Remote, uint? UserId, int? ProcessId);

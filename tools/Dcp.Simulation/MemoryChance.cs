@@ -3,8 +3,8 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// The choices of a run: random ones from a seed, or always the first. For one thread. It keeps a running hash of the
-/// events, so that two runs can be compared.
+/// Makes a run's choices: randomly with a seed, otherwise always the first option. Not thread-safe. It keeps a running
+/// hash of the events, so that two runs can be compared.
 /// </summary>
 internal sealed class MemoryChance(int? seed)
 {
@@ -19,7 +19,7 @@ internal sealed class MemoryChance(int? seed)
 
     internal bool Flip() => _random is not null && _random.Next(2) == 0;
 
-    /// <summary>The part of <paramref name="length"/> to do at once: often all, sometimes a few bytes or one.</summary>
+    /// <summary>The number of bytes to transfer in one step: often all, sometimes just a few or one.</summary>
     internal int Piece(int length)
     {
         if (_random is null || length < 2)

@@ -5,8 +5,8 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// One end of a pair of connections. Its side of a pipe is only used on its reactor. The other end calls
-/// <see cref="Notify"/> when there is something to do, and the reactor then calls <see cref="Work"/>.
+/// One end of an in-memory connection. Only its reactor uses its side of the pipes. The other end calls
+/// <see cref="Notify"/> when there is work, and the reactor then calls <see cref="Work"/>.
 /// </summary>
 internal sealed class MemoryConnection(
     MemoryReactor reactor,
@@ -41,14 +41,14 @@ internal sealed class MemoryConnection(
 
     internal static void Pair(MemoryConnection one, MemoryConnection other) => (one._peer, other._peer) = (other, one);
 
-    /// <summary>Makes the reactor call this connection. Any thread.</summary>
+    /// <summary>Schedules this connection on its reactor. Any thread.</summary>
     internal void Notify()
     {
         if (Interlocked.Exchange(ref _queued, 1) == 0)
             _home?.Attend(this);
     }
 
-    /// <summary>Joins the reactor. Called on it.</summary>
+    /// <summary>Registers with the reactor. Runs on that reactor.</summary>
     internal void Join()
     {
         var home = (MemoryReactor)Reactor;
@@ -59,7 +59,7 @@ internal sealed class MemoryConnection(
     }
 
     /// <summary>
-    /// Does the possible work. Each report may move the connection to another thread, to which it then belongs.
+    /// Does the pending work. Any callback may move the connection to another thread, which then owns it.
     /// </summary>
     public void Work(MemoryChance chance)
     {
@@ -105,8 +105,8 @@ internal sealed class MemoryConnection(
     }
 
     /// <summary>
-    /// Behaves like TCP. An orderly close ends this side's direction, but resets the connection if there are unread
-    /// bytes. An abort resets it, and may lose data in transit.
+    /// Behaves like TCP. An orderly close shuts down the sending direction, but resets the connection if there are
+    /// unread bytes. An abort resets it, and may lose data in transit.
     /// </summary>
     private protected override void Release()
     {

@@ -4,8 +4,8 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// An address in <see cref="MemoryNames"/>. Accepted connections are distributed over its reactors in turn, or randomly
-/// with a seed.
+/// An address in <see cref="MemoryNames"/>. Accepted connections are distributed over its reactors round-robin, or
+/// randomly with a seed.
 /// </summary>
 internal sealed class MemoryListener(
     MemoryNames names,
@@ -19,7 +19,7 @@ internal sealed class MemoryListener(
 
     public override EndPoint LocalEndPoint => endPoint;
 
-    /// <summary>Several listeners may use the same address.</summary>
+    /// <summary>True if several listeners may use the same address.</summary>
     internal bool IsShared => shared;
 
     public override ValueTask UnbindAsync()

@@ -19,7 +19,7 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
         new Thread(Body) { IsBackground = true, Name = $"memory reactor {reactor.Index}" }.Start();
     }
 
-    /// <summary>Aborts everything that is open, and ends the thread.</summary>
+    /// <summary>Aborts all open connections and stops the thread.</summary>
     internal Task StopAsync()
     {
         reactor.Post(() =>

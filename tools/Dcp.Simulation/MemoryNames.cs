@@ -4,7 +4,7 @@ using Dcp.Net;
 
 namespace Dcp.Simulation;
 
-/// <summary>The addresses with a listener. Any thread.</summary>
+/// <summary>Maps addresses to listeners. Thread-safe.</summary>
 internal sealed class MemoryNames
 {
     private const int FirstEphemeral = 40_000;
@@ -55,7 +55,7 @@ internal sealed class MemoryNames
             return _swallowed.Contains(endPoint);
     }
 
-    /// <summary>The listener for an address: that with its name, or one for all addresses with its port.</summary>
+    /// <summary>Finds the listener bound to this address, or else a wildcard listener on its port.</summary>
     internal MemoryListener? Find(EndPoint endPoint)
     {
         lock (_gate)
@@ -77,7 +77,7 @@ internal sealed class MemoryNames
         return port;
     }
 
-    /// <summary>An address for the connecting end.</summary>
+    /// <summary>Allocates a local address for the connecting end.</summary>
     internal EndPoint ClientAddress(EndPoint towards)
     {
         lock (_gate)

@@ -4,7 +4,7 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// One direction of a connection: a bounded ring between one writer and one reader, which may be on different threads.
+/// One direction of a connection: a ring buffer between one writer and one reader, which may be on different threads.
 /// It holds memory only while it holds bytes.
 /// </summary>
 internal sealed class MemoryPipe(int capacity)
@@ -24,7 +24,7 @@ internal sealed class MemoryPipe(int capacity)
         Reset,
     }
 
-    /// <summary>The kind of end after the last byte. For the reader.</summary>
+    /// <summary>The stream's closing state, once all bytes have been read. Called by the reader.</summary>
     internal Ending End
     {
         get
@@ -34,7 +34,7 @@ internal sealed class MemoryPipe(int capacity)
         }
     }
 
-    /// <summary>A write would have an effect: accept bytes, or fail. For the writer.</summary>
+    /// <summary>True if a write would accept bytes or fail. Called by the writer.</summary>
     internal bool CanWrite
     {
         get
@@ -44,7 +44,7 @@ internal sealed class MemoryPipe(int capacity)
         }
     }
 
-    /// <summary>A read would have a result: bytes, or the end. For the reader.</summary>
+    /// <summary>True if a read would return bytes or the end of the stream. Called by the reader.</summary>
     internal bool CanRead
     {
         get
@@ -55,7 +55,7 @@ internal sealed class MemoryPipe(int capacity)
     }
 
     /// <summary>
-    /// Returns the number of accepted bytes, 0 if there is no room (the reader reports when there is), or -1 if the
+    /// Returns the number of accepted bytes, 0 if the pipe is full (the reader signals when it has room), or -1 if the
     /// reader has closed.
     /// </summary>
     internal int Write(ReadOnlySpan<byte> bytes)
@@ -78,7 +78,7 @@ internal sealed class MemoryPipe(int capacity)
         }
     }
 
-    /// <summary>The first bytes, in one piece. They stay until <see cref="Remove"/>.</summary>
+    /// <summary>Returns the first contiguous bytes. They remain in the pipe until <see cref="Remove"/>.</summary>
     internal ReadOnlySpan<byte> Peek()
     {
         lock (_gate)
@@ -103,7 +103,7 @@ internal sealed class MemoryPipe(int capacity)
         }
     }
 
-    /// <summary>Ends writing. A reset may lose unread bytes: all but the first <paramref name="keep"/>.</summary>
+    /// <summary>Closes the writing side. A reset keeps only the first <paramref name="keep"/> unread bytes.</summary>
     internal void CloseWriter(Ending ending, int keep = int.MaxValue)
     {
         lock (_gate)
@@ -118,7 +118,7 @@ internal sealed class MemoryPipe(int capacity)
         }
     }
 
-    /// <summary>Ends reading. True if bytes are lost.</summary>
+    /// <summary>Closes the reading side. True if unread bytes were discarded.</summary>
     internal bool CloseReader()
     {
         lock (_gate)

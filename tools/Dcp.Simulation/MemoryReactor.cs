@@ -5,8 +5,7 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// A reactor of a <see cref="MemoryTransport"/>. It runs its turns when the transport says so, or on a thread of its
-/// own.
+/// A reactor of a <see cref="MemoryTransport"/>. The transport drives its turns, unless it has its own thread.
 /// </summary>
 public sealed class MemoryReactor : Reactor
 {
@@ -29,7 +28,7 @@ public sealed class MemoryReactor : Reactor
 
     internal MemoryLoop Loop => _loop;
 
-    /// <summary>There is work to do now. With threads, only for the reactor's own one.</summary>
+    /// <summary>True if work is pending. With threads, only the reactor's own thread may read this.</summary>
     internal bool IsRunnable =>
         HasPosted
         || HasReady
@@ -85,7 +84,7 @@ public sealed class MemoryReactor : Reactor
             Connections--;
     }
 
-    /// <summary>Makes the reactor call a connection. Any thread.</summary>
+    /// <summary>Schedules a connection's work. Any thread.</summary>
     internal void Attend(IMemoryEnd end)
     {
         _arrived.Enqueue(end);
@@ -102,7 +101,7 @@ public sealed class MemoryReactor : Reactor
         RunReady();
     }
 
-    /// <summary>Uses the calling thread for this reactor until <paramref name="stopped"/>.</summary>
+    /// <summary>Runs this reactor on the calling thread until <paramref name="stopped"/>.</summary>
     internal void Stay(Func<bool> stopped, Action sleep)
     {
         using var scope = Enter();

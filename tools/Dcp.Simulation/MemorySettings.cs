@@ -10,8 +10,8 @@ public sealed record MemorySettings
     public int Reactors { get; init; } = 1;
 
     /// <summary>
-    /// With a seed, reactors and deliveries run in random order, and deliveries are cut into pieces. The same seed
-    /// gives the same run. Without one, everything runs in order and in the largest pieces.
+    /// With a seed, reactors and deliveries run in random order, and data is fragmented. The same seed
+    /// gives the same run. Without one, everything runs in order and unfragmented.
     /// </summary>
     public int? Seed { get; init; }
 
@@ -19,8 +19,8 @@ public sealed record MemorySettings
     public int PipeCapacity { get; init; } = 16 * 1024;
 
     /// <summary>
-    /// A real clock for <see cref="MemoryTransport.StartThreads"/>; null for the transport's own, which
-    /// <see cref="MemoryTransport.Advance"/> moves.
+    /// A real clock for <see cref="MemoryTransport.StartThreads"/>; null for a simulated clock driven by
+    /// <see cref="MemoryTransport.Advance"/>.
     /// </summary>
     public TimeProvider? Clock { get; init; }
 }

@@ -6,7 +6,7 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// A network inside the process, for tests. It has no threads: a test drives it with <see cref="Run"/> and
+/// An in-process network, for tests. It has no threads: a test drives it with <see cref="Run"/> and
 /// <see cref="Advance"/>, everything happens on the calling thread, and the same calls give the same run. With
 /// <see cref="StartThreads"/>, each reactor has a thread, to measure a data path without the kernel. <para>Addresses
 /// are only names: any <see cref="EndPoint"/> can be listened on, and transports do not see each other.</para>
@@ -39,14 +39,14 @@ public sealed class MemoryTransport : Transport
     /// <summary>The reactors' clock.</summary>
     public TimeProvider Clock => _clock ?? _settings.Clock!;
 
-    /// <summary>A hash of all events so far, which is equal for equal runs.</summary>
+    /// <summary>A hash of all events so far, which is the same for identical runs.</summary>
     public ulong Fingerprint => Chance.Fingerprint;
 
     /// <summary>The user and process id that the accepting side sees for new connections over Unix sockets.</summary>
     public (uint UserId, int ProcessId)? Credentials { get; set; }
 
     /// <summary>
-    /// An additional reactor, not in <see cref="Reactors"/>, for a test's own ends.
+    /// An additional reactor, not in <see cref="Reactors"/>, for the test's side of connections.
     /// </summary>
     internal MemoryReactor Outside { get; }
 
@@ -56,7 +56,7 @@ public sealed class MemoryTransport : Transport
         _names.Bind(endPoint, settings, accepted, _reactors);
 
     /// <summary>
-    /// Runs until there is nothing left to do but wait for time to pass. Call it from outside the reactors.
+    /// Runs until all remaining work is waiting for a timer. Call it from outside the reactors.
     /// </summary>
     /// <exception cref="InvalidOperationException">There was still work to do after <paramref name="limit"/>
     /// turns.</exception>
@@ -104,7 +104,7 @@ public sealed class MemoryTransport : Transport
     }
 
     /// <summary>
-    /// Runs an action as a reactor's own work, so that connections may be used, without waiting for its turn.
+    /// Runs an action immediately in a reactor's context, so that it may use the reactor's connections.
     /// </summary>
     public static void Within(Reactor reactor, Action action) => ((MemoryReactor)reactor).Within(action);
 
@@ -131,13 +131,13 @@ public sealed class MemoryTransport : Transport
         Run();
     }
 
-    /// <summary>Makes an address ignore connection attempts, without accepting or refusing them.</summary>
+    /// <summary>Silently drops connection attempts to an address.</summary>
     public void Swallow(EndPoint endPoint) => _names.Swallow(endPoint);
 
-    /// <summary>Answers connections to the address with scripts, one for each connection. Any thread.</summary>
+    /// <summary>Serves each connection to the address with a new script. Any thread.</summary>
     public void Answer(EndPoint endPoint, Func<MemoryScript> script) => _scripts[endPoint] = script;
 
-    /// <summary>Lets a script connect to a listener. Any thread.</summary>
+    /// <summary>Connects a script to a listener. Any thread.</summary>
     /// <exception cref="SocketException">There is no listener.</exception>
     public void Arrive(EndPoint endPoint, MemoryScript script)
     {
@@ -151,13 +151,13 @@ public sealed class MemoryTransport : Transport
         });
     }
 
-    /// <summary>Listens for a test's peer: all connections live on <see cref="Outside"/>.</summary>
+    /// <summary>Listens on behalf of a test's peer. All its connections run on <see cref="Outside"/>.</summary>
     internal Listener ListenOutside(EndPoint endPoint, Action<Connection> accepted) =>
         _names.Bind(endPoint, ListenSettings.Default, accepted, [Outside]);
 
     /// <summary>
-    /// Connects two ends. Calls <paramref name="done"/> on <paramref name="reactor"/>, where the connection already
-    /// receives.
+    /// Opens a connection. Calls <paramref name="done"/> on <paramref name="reactor"/> once the connection is
+    /// receiving.
     /// </summary>
     internal void Open(
         MemoryReactor reactor,

@@ -4,8 +4,7 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// A connection with a <see cref="MemoryScript"/> as its other end. Everything lives on one reactor, and moves
-/// together.
+/// A connection with a <see cref="MemoryScript"/> as its other end. Both run on the same reactor and migrate together.
 /// </summary>
 internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript script, MemoryAddress address)
     : Connection(reactor),
@@ -41,7 +40,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
         }
     }
 
-    /// <summary>Joins its first reactor. Called on it.</summary>
+    /// <summary>Registers with its first reactor. Runs on that reactor.</summary>
     internal void Join()
     {
         Add(script.Opening.Span);
@@ -69,7 +68,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
 
     private protected override void ShutdownSend()
     {
-        // A script ignores the end.
+        // Scripts ignore the end of the stream.
     }
 
     private protected override void Release()

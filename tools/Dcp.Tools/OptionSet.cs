@@ -4,7 +4,7 @@ using Dcp.Cli.Commands;
 
 namespace Dcp.Tools;
 
-/// <summary>Options of a verb, each declared once, with what it sets.</summary>
+/// <summary>A command's options, each declared once with the value that it sets.</summary>
 internal class OptionSet<T>
 {
     private readonly List<Option> _options = [];
@@ -27,6 +27,6 @@ internal class OptionSet<T>
             command.Options.Add(option);
     }
 
-    /// <summary>The values with those that the command line gives.</summary>
+    /// <summary>Applies the command line's options to the given values.</summary>
     internal T Read(ParseResult parsed, T values) => _readers.Aggregate(values, (all, read) => read(all, parsed));
 }

@@ -1,5 +1,5 @@
 using Dcp.Cli;
 using Dcp.Tools;
 
-// The complete executable, which ./dcp, the archive and the package dcp-tools have.
+// The full executable, used by ./dcp, the archive and the dcp-tools package.
 return await CommandLine.RunAsync(args, ToolCommands.Create);

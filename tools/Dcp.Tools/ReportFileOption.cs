@@ -6,10 +6,10 @@ using Dcp.Cli.Commands;
 
 namespace Dcp.Tools;
 
-/// <summary><c>--json FILE</c>: a report also goes to a file.</summary>
+/// <summary><c>--json FILE</c>: also writes a report to a file.</summary>
 internal sealed class ReportFileOption : Option<FileInfo?>
 {
-    internal ReportFileOption(string name = "--json", string description = "Also write everything to this file.")
+    internal ReportFileOption(string name = "--json", string description = "Also write the results to this file.")
         : base(name)
     {
         Description = description;
@@ -20,11 +20,11 @@ internal sealed class ReportFileOption : Option<FileInfo?>
                 result.Tokens is [{ Value.Length: > 0 } file]
                 && new FileInfo(file.Value).Directory is { Exists: false } directory
             )
-                result.AddError($"{Name}: there is no directory {directory.FullName}");
+                result.AddError($"{Name}: directory {directory.FullName} does not exist");
         });
     }
 
-    /// <summary>Writes the report, if there is a file for it.</summary>
+    /// <summary>Writes the report if the option was given.</summary>
     internal async Task WriteAsync<T>(ParseResult parsed, T report, JsonTypeInfo<T> json)
     {
         if (parsed.GetValue(this) is { } file)

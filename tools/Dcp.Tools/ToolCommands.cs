@@ -6,7 +6,7 @@ using Dcp.Tools.Workload;
 
 namespace Dcp.Tools;
 
-/// <summary>The commands that test and measure, which the production executable does not have.</summary>
+/// <summary>The test and benchmark commands, which the production executable omits.</summary>
 internal static class ToolCommands
 {
     internal static Command[] Create() =>

@@ -17,9 +17,9 @@ internal static class BenchBalancerCommand
     {
         BenchVerb<BalancerOptions> verb = new(
             "balancer",
-            "Compare dcp with HAProxy: passthrough, connections, the death of a target, and the whole front."
+            "Compare dcp with HAProxy: TCP passthrough, connection rate, host failure, and HAProxy with PgBouncer."
         );
-        verb.Numbers("--clients", [16, 200], "Numbers of pgbench clients, one series each", (o, v) =>
+        verb.Numbers("--clients", [16, 200], "pgbench client counts, one series each", (o, v) =>
             o with
             {
                 Clients = v,
@@ -27,19 +27,19 @@ internal static class BenchBalancerCommand
         );
         var parts = BalancerOptions.All;
         verb.Words("--parts", parts, parts, "What to measure", (o, v) => o with { Parts = v });
-        verb.Number("--rounds", 5, "Runs of each target, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 5, "Length of one run.", (o, v) => o with { Seconds = v });
-        verb.Number("--pool-size", 16, "Server connections of a front, all its poolers together.", (o, v) =>
+        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Number("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.Number("--pool-size", 16, "Total server connections across all poolers of a stack.", (o, v) =>
             o with
             {
                 Pool = v,
             }
         );
-        verb.Number("--scale", 10, "pgbench's scale: 100,000 rows each.", (o, v) => o with { Scale = v });
+        verb.Number("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
         verb.Add(
             new Option<int>("--haproxy-threads")
             {
-                Description = "HAProxy's nbthread; 0 leaves it to HAProxy.",
+                Description = "HAProxy's nbthread; 0 uses HAProxy's default.",
                 DefaultValueFactory = _ => 0,
             },
             (o, v) => o with { HaproxyThreads = v }

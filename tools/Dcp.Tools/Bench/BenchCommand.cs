@@ -7,8 +7,8 @@ using Spectre.Console;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// <c>dcp bench</c>: compares dcp with the distribution's PgBouncer and with no pooler, on a database of its own. Speed
-/// is only measured here and never in a test, whose result would depend on the load of the machine.
+/// <c>dcp bench</c>: compares dcp with the distribution's PgBouncer and with direct connections, on a temporary
+/// database. Speed is measured here rather than in tests, whose results would depend on the machine's load.
 /// </summary>
 internal static class BenchCommand
 {
@@ -18,7 +18,7 @@ internal static class BenchCommand
     {
         BenchVerb<BenchOptions> verb = new(
             "bench",
-            "Compare dcp with PgBouncer and with no pooler, by pgbench, on a scratch database."
+            "Benchmark dcp against PgBouncer and direct connections. Uses pgbench and a temporary database."
         );
         AddRuns(verb);
         AddConnections(verb);
@@ -46,15 +46,15 @@ internal static class BenchCommand
     internal static Option<string?> PgBouncerOption() =>
         new("--pgbouncer")
         {
-            Description = "The program to measure as PgBouncer, in place of the one that is installed.",
+            Description = "PgBouncer binary to use instead of the installed one.",
             HelpName = "PATH",
         };
 
     private static void AddRuns(BenchVerb<BenchOptions> verb)
     {
-        verb.Numbers("--clients", [16, 200], "Numbers of clients, one series each", (o, v) => o with { Clients = v });
+        verb.Numbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
         string[] modes = ["simple", "extended", "prepared"];
-        verb.Words("--mode", ["simple"], modes, "pgbench's protocol modes, except for habits", (o, v) =>
+        verb.Words("--mode", ["simple"], modes, "pgbench query modes (ignored by --work habits)", (o, v) =>
             o with
             {
                 Modes = v,
@@ -62,26 +62,26 @@ internal static class BenchCommand
         );
         string[] targets = [.. s_targets, BenchOptions.DcpByOpenSsl];
         verb.Words("--targets", s_targets, targets, "What to compare", (o, v) => o with { Targets = v });
-        verb.Number("--rounds", 5, "Runs of each target, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 5, "Length of one run.", (o, v) => o with { Seconds = v });
-        verb.Number("--pool-size", 16, "Server connections of each pooler.", (o, v) => o with { Pool = v });
-        verb.Number("--scale", 10, "pgbench's scale: 100,000 rows each.", (o, v) => o with { Scale = v });
+        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Number("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.Number("--pool-size", 16, "Server connections per pooler.", (o, v) => o with { Pool = v });
+        verb.Number("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
         verb.Words(
             "--work",
             [BenchWork.Select],
             BenchWork.Names,
-            "What a transaction does: select (pgbench -S), rows (a result of 10 MB), or what it leaves in the session: "
-                + "set (SET and RESET), discard (DISCARD ALL), function (one that sets a tenant). "
-                + "login: no transaction, but a client that logs in and leaves. "
-                + "habits: all works listed after it, which send what common drivers and frameworks send, each in its "
-                + "own mode. Several works give one table of ratios",
+            "Transaction types. select is pgbench -S, and rows returns 10 MB. Three types change session state: "
+                + "set (SET and RESET), discard (DISCARD ALL) and function (sets a tenant). "
+                + "login only connects and disconnects. "
+                + "habits selects all types listed after it, which imitate common drivers and frameworks, each in its "
+                + "own query mode. Multiple types produce one table of ratios. Choices",
             (o, v) => o with { Works = BenchWork.Expand(v) }
         );
     }
 
     private static void AddConnections(BenchVerb<BenchOptions> verb)
     {
-        verb.Flag("--connect", "A new connection for each transaction: logins are measured.", o =>
+        verb.Flag("--connect", "Open a new connection for each transaction, to measure logins.", o =>
             o with
             {
                 Connect = true,
@@ -90,33 +90,33 @@ internal static class BenchCommand
         verb.Number(
             "--rate",
             null,
-            "Open loop: so many transactions are begun a second, whatever the answers do; with percentiles.",
+            "Start N transactions per second regardless of response times (open loop). Implies --latency.",
             (o, v) => o with { Rate = v, Latency = true }
         );
         verb.Number(
             "--delay",
             null,
-            "Milliseconds that a relay adds to each round trip to the database, for all targets.",
+            "Add N milliseconds to each round trip to the database, for all targets.",
             (o, v) => o with { Delay = v }
         );
-        verb.Flag("--tls", "TLS between pgbench and the poolers.", o => o with { Tls = true });
-        verb.Flag("--server-tls", "TLS between PgBouncer or dcp and the database.", o => o with { ServerTls = true });
+        verb.Flag("--tls", "Use TLS between pgbench and the poolers.", o => o with { Tls = true });
+        verb.Flag("--server-tls", "Use TLS between the poolers and the database.", o => o with { ServerTls = true });
         verb.Add(PgBouncerOption(), (o, v) => o with { PgBouncerPath = v });
         verb.Add(
             new Option<string[]>("--peer")
             {
-                Description = "Measure another pooler too, by a template; bench/peers has some.",
+                Description = "Also measure the pooler that this template describes. See bench/peers for examples.",
                 HelpName = "FILE",
                 DefaultValueFactory = _ => [],
             },
             (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] }
         );
-        verb.Word("--auth", ["trust", "scram-sha-256"], "How clients log in at the poolers.", (o, v) =>
+        verb.Word("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) =>
             o with
             {
                 Auth = v,
             }
         );
-        verb.Flag("--latency", "Percentiles too; pgbench then logs each transaction.", o => o with { Latency = true });
+        verb.Flag("--latency", "Report percentiles by logging each transaction.", o => o with { Latency = true });
     }
 }

@@ -7,7 +7,7 @@ using Dcp.Cli.Commands;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// <c>dcp bench copy</c>: transfers large results and large input, through dcp, through PgBouncer and directly.
+/// <c>dcp bench copy</c>: copies large amounts of data in and out through dcp, through PgBouncer and directly.
 /// </summary>
 internal static class BenchCopyCommand
 {
@@ -15,11 +15,11 @@ internal static class BenchCopyCommand
     {
         BenchVerb<CopyOptions> verb = new(
             "copy",
-            "COPY out and in: dcp, PgBouncer and no pooler, with the peak of their memory."
+            "Compare COPY throughput and peak memory for dcp, PgBouncer and direct connections."
         );
-        verb.Number("--clients", 4, "That copy at once.", (o, v) => o with { Clients = v });
-        verb.Number("--megabytes", 100, "That each of them copies.", (o, v) => o with { Megabytes = v });
-        verb.Number("--rounds", 5, "Runs of each target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Number("--clients", 4, "Concurrent clients.", (o, v) => o with { Clients = v });
+        verb.Number("--megabytes", 100, "Megabytes copied per client.", (o, v) => o with { Megabytes = v });
+        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
         return verb.Create(
             async (options, run) => await new CopyRunner(options, run).RunAsync(),
             BenchJson.Default.CopyReport,
@@ -31,14 +31,14 @@ internal static class BenchCopyCommand
     {
         Console.WriteLine(report.Machine);
         Console.WriteLine(
-            $"{report.Clients} clients at once, {report.Megabytes} MB each, {report.Rounds} rounds; median (range)"
+            $"{report.Clients} concurrent clients, {report.Megabytes} MB each, {report.Rounds} rounds; median (range)"
         );
         foreach (var series in report.Series)
         {
             var samples = series.Samples;
             var pooler = samples[0].CpuMicroseconds is null
                 ? ""
-                : $", CPU {Spread.Of(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs a MB"
+                : $", CPU {Spread.Of(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs per MB"
                     + $", memory rose by {Spread.Of(samples, sample => sample.PeakBytes!.Value / 1e6).Format("0.0")} MB";
             Console.WriteLine(
                 $"{series.Direction}: {series.Version}: {Spread.Of(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{pooler}"

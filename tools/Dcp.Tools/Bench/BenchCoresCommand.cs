@@ -7,7 +7,7 @@ using Dcp.Cli.Commands;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// <c>dcp bench cores</c>: runs one busy pool on one reactor and on several, without the kernel's network.
+/// <c>dcp bench cores</c>: runs one busy pool on one or more reactors, bypassing the kernel's network stack.
 /// </summary>
 internal static class BenchCoresCommand
 {
@@ -17,10 +17,10 @@ internal static class BenchCoresCommand
     {
         BenchVerb<CoresOptions> verb = new(
             "cores",
-            "The pooler's own work on one core and on more: one hot pool, on a network in memory."
+            "Measure how one busy pool scales across cores, using an in-memory network."
         );
-        verb.Numbers("--clients", [16, 200], "Numbers of clients, one series each", (o, v) => o with { Clients = v });
-        verb.Numbers("--reactors", [1, 2], "Numbers of reactors; ratios are to the first", (o, v) =>
+        verb.Numbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
+        verb.Numbers("--reactors", [1, 2], "Event loop counts; the first is the baseline", (o, v) =>
             o with
             {
                 Reactors = v,
@@ -29,15 +29,15 @@ internal static class BenchCoresCommand
         verb.Word(
             "--mode",
             CoresRequests.Modes,
-            "What clients send: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
+            "Query mode: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
                 + "or prepared (Bind, Execute, Sync of a named statement).",
             (o, v) => o with { Mode = v }
         );
-        verb.Number("--pool-size", 16, "Server connections of the pool.", (o, v) => o with { Pool = v });
-        verb.Number("--rounds", 7, "Runs of each, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 2, "Length of one run.", (o, v) => o with { Seconds = v });
-        verb.Flag("--pin", "Keeps each reactor on one processor.", o => o with { Pinned = true });
-        verb.Flag("--lock", "Also measures how long the pool's lock is held, which costs a little itself.", o =>
+        verb.Number("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { Pool = v });
+        verb.Number("--rounds", 7, "Runs per series, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Number("--seconds", 2, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.Flag("--pin", "Pin each event loop to one CPU.", o => o with { Pinned = true });
+        verb.Flag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
             o with
             {
                 Metered = true,
@@ -47,7 +47,8 @@ internal static class BenchCoresCommand
             new Option<double?>("--transaction")
             {
                 Description =
-                    "Microseconds of CPU of a whole transaction with its system calls, as measured by dcp bench: what 16 and 64 cores would do is computed for that.",
+                    "CPU microseconds per transaction, including system calls, from dcp bench. With --lock, used to "
+                    + "predict scaling to 64 cores.",
                 HelpName = "US",
             },
             (o, v) => o with { Transaction = v }
@@ -55,7 +56,7 @@ internal static class BenchCoresCommand
         verb.Number(
             "--transactions",
             null,
-            "Instead of all that: so many transactions on one reactor, to count the processor's instructions (valgrind --tool=cachegrind).",
+            "Only run N transactions on one event loop, to count instructions with valgrind --tool=cachegrind.",
             (o, v) => o with { Transactions = v }
         );
         return verb.Create(MeasureAsync, BenchJson.Default.CoresReport, Show);
@@ -82,16 +83,21 @@ internal static class BenchCoresCommand
             foreach (var series in group)
             {
                 Console.WriteLine(
-                    $"{series.Clients} clients, {series.Reactors} reactor{(series.Reactors == 1 ? "" : "s")}: {Of(series, sample => sample.PerSecond).Format("0")} tx/s, "
-                        + $"{Of(series, Cost).Format("0.000")} us of CPU each, {Of(series, sample => sample.BusyCores).Format("0.00")} cores had, "
-                        + $"{Of(series, sample => sample.Moves).Format("0.000")} moves, {Of(series, sample => sample.Allocated).Format("0.0")} bytes a transaction"
+                    $"{series.Clients} clients, {series.Reactors} event loop{(series.Reactors == 1 ? "" : "s")}: "
+                        + $"{Of(series, sample => sample.PerSecond).Format("0")} tx/s, "
+                        + $"{Of(series, Cost).Format("0.000")} us of CPU each, "
+                        + $"{Of(series, sample => sample.BusyCores).Format("0.00")} cores used, "
+                        + $"{Of(series, sample => sample.Moves).Format("0.000")} migrations and "
+                        + $"{Of(series, sample => sample.Allocated).Format("0.0")} bytes per transaction"
                 );
                 if (report.Metered)
                 {
                     Console.WriteLine(
-                        $"  lock: taken {Of(series, sample => sample.Holds).Format("0.00")} times a transaction, held {Of(series, sample => sample.HoldMean).Format("0")} ns in the mean, "
+                        $"  lock: acquired {Of(series, sample => sample.Holds).Format("0.00")} times per transaction, "
+                            + $"held {Of(series, sample => sample.HoldMean).Format("0")} ns on average, "
                             + $"p50 {Of(series, sample => sample.HoldP50).Format("0")}, p99 {Of(series, sample => sample.HoldP99).Format("0")}, "
-                            + $"longest {Of(series, sample => sample.HoldMax).Format("0")}; found held {Of(series, sample => sample.Contended).Format("0.0000")}"
+                            + $"max {Of(series, sample => sample.HoldMax).Format("0")}; "
+                            + $"contended {Of(series, sample => sample.Contended).Format("0.0000")}"
                     );
                 }
 
@@ -104,7 +110,8 @@ internal static class BenchCoresCommand
                     )
                 );
                 Console.WriteLine(
-                    $"  {series.Reactors} against {first.Reactors}: throughput {wall.Format("0.00")}; with as many cores as reactors {work.Format("0.00")}"
+                    $"  {series.Reactors} vs. {first.Reactors}: throughput {wall.Format("0.00")}; with one core per "
+                        + $"event loop {work.Format("0.00")}"
                 );
                 if (report.Metered && first.Reactors == 1 && series.Reactors == 2)
                     PrintModel(first, series, report.Transaction);
@@ -123,7 +130,8 @@ internal static class BenchCoresCommand
         {
             CoresModel model = new(whole, shared, hold);
             Console.WriteLine(
-                $"  model of {whole:0.00} us a transaction, {hold:0.000} us of them under the lock, {shared:0.000} us more when shared: {string.Join(", ", s_modelled.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
+                $"  model for {whole:0.00} us per transaction ({hold:0.000} us locked, {shared:0.000} us extra if "
+                    + $"shared): {string.Join(", ", s_modelled.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
             );
         }
     }

@@ -8,8 +8,8 @@ using Spectre.Console;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// <c>dcp bench growth</c>: measures dcp at one size, at ten times and at a hundred times that size, to find costs that
-/// grow faster than the work.
+/// <c>dcp bench growth</c>: measures dcp at 1, 10 and 100 times a base size, to find costs that grow faster than
+/// linearly.
 /// </summary>
 internal static class BenchGrowthCommand
 {
@@ -17,9 +17,9 @@ internal static class BenchGrowthCommand
     {
         BenchVerb<GrowthOptions> verb = new(
             "growth",
-            "How cost grows with the work: databases, users, pipelines, import, at 1x, 10x and 100x."
+            "Measure the cost of databases, users, pipelines and imports at 1x, 10x and 100x scale."
         );
-        verb.Flag("--quick", "A tenth of the sizes, in half a minute.", o => o with { IsQuick = true });
+        verb.Flag("--quick", "Use a tenth of each size. Takes about 30 seconds.", o => o with { IsQuick = true });
         return verb.Create(
             async (options, run) => await new GrowthRunner(options, run).RunAsync(),
             BenchJson.Default.GrowthReport,

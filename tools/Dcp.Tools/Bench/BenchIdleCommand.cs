@@ -7,19 +7,19 @@ using Dcp.Cli.Commands;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// <c>dcp bench idle</c>: measures the time to the first accepted connection, and the memory for idle clients.
+/// <c>dcp bench idle</c>: measures the time to the first accepted connection, and the memory used by idle clients.
 /// </summary>
 internal static class BenchIdleCommand
 {
     internal static Command Create()
     {
-        BenchVerb<BenchOptions> verb = new("idle", "Start, and memory of idle clients: dcp and PgBouncer.");
+        BenchVerb<BenchOptions> verb = new("idle", "Compare dcp's and PgBouncer's startup time and memory per client.");
         string[] usual = [BenchOptions.PgBouncer, BenchOptions.Dcp];
         string[] targets = [.. usual, BenchOptions.DcpByOpenSsl];
         verb.Words("--targets", usual, targets, "What to compare", (o, v) => o with { Targets = v });
-        verb.Number("--clients", 8000, "Idle clients.", (o, v) => o with { Clients = [v] });
-        verb.Number("--rounds", 3, "Each with poolers newly started.", (o, v) => o with { Rounds = v });
-        verb.Flag("--tls", "TLS between the clients and the poolers.", o => o with { Tls = true });
+        verb.Number("--clients", 8000, "Number of idle clients.", (o, v) => o with { Clients = [v] });
+        verb.Number("--rounds", 3, "Runs, each with freshly started poolers.", (o, v) => o with { Rounds = v });
+        verb.Flag("--tls", "Use TLS between the clients and the poolers.", o => o with { Tls = true });
         return verb.Create(
             async (options, run) => await new IdleRunner(options, run).RunAsync(),
             BenchJson.Default.IdleReport,
@@ -37,8 +37,8 @@ internal static class BenchIdleCommand
         {
             Console.WriteLine(
                 $"{series.Version}: first connection after {Spread.Of(series.StartMs).Format("0")} ms, "
-                    + $"{Spread.Of(series.EmptyBytes, bytes => bytes / 1e6).Format("0.0")} MB empty, "
-                    + $"{Spread.Of(series.ClientBytes, bytes => bytes / 1024).Format("0.00")} KiB an idle client"
+                    + $"{Spread.Of(series.EmptyBytes, bytes => bytes / 1e6).Format("0.0")} MB without clients, "
+                    + $"{Spread.Of(series.ClientBytes, bytes => bytes / 1024).Format("0.00")} KiB per idle client"
             );
         }
 

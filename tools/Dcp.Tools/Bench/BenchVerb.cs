@@ -9,13 +9,13 @@ using Spectre.Console;
 namespace Dcp.Tools.Bench;
 
 /// <summary>
-/// A verb of <c>dcp bench</c>. Each option is declared once, with the property that it sets. All verbs print a report,
-/// and write it to a file with <c>--json</c>.
+/// A subcommand of <c>dcp bench</c>. Each option is declared once, with the property that it sets. Every subcommand
+/// prints a report, and <c>--json</c> also writes it to a file.
 /// </summary>
 internal sealed class BenchVerb<TOptions>(string name, string description) : OptionSet<TOptions>
     where TOptions : new()
 {
-    /// <summary>A number of 1 or more.</summary>
+    /// <summary>Adds an option that takes a positive integer.</summary>
     /// <param name="value">The default; null for none.</param>
     internal void Number(string name, int? value, string description, Func<TOptions, int, TOptions> set)
     {
@@ -27,17 +27,17 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         option.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int?>() < 1)
-                result.AddError($"{name} takes a number of 1 or more");
+                result.AddError($"{name} must be at least 1");
         });
         Add(option, (options, given) => set(options, given!.Value));
     }
 
-    /// <summary>Numbers of 1 or more, with commas between them.</summary>
+    /// <summary>Adds an option that takes comma-separated positive integers.</summary>
     internal void Numbers(string name, int[] value, string description, Func<TOptions, int[], TOptions> set) =>
         AddList(
             new Option<int[]>(name) { Description = description, HelpName = "N,N" },
             value,
-            "numbers of 1 or more",
+            "positive integers",
             word =>
                 int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
                     ? [number]
@@ -45,7 +45,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
             set
         );
 
-    /// <summary>One of some words, of which the first is the default.</summary>
+    /// <summary>Adds an option that takes one of the choices. The first is the default.</summary>
     internal void Word(string name, string[] choices, string description, Func<TOptions, string, TOptions> set)
     {
         Option<string> option = new(name) { Description = description, DefaultValueFactory = _ => choices[0] };
@@ -53,7 +53,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         Add(option, set);
     }
 
-    /// <summary>Several of some words, with commas between them.</summary>
+    /// <summary>Adds an option that takes a comma-separated list of choices.</summary>
     internal void Words(
         string name,
         string[] value,
@@ -67,9 +67,9 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         AddList(option, value, all, word => choices.Contains(word) ? [word] : [], set);
     }
 
-    /// <summary>Makes the command, which measures, and prints the report.</summary>
-    /// <param name="measureAsync">Gives null if there is nothing to report.</param>
-    /// <param name="show">Prints a report, and returns the exit code.</param>
+    /// <summary>Creates the command, which runs the benchmark and prints its report.</summary>
+    /// <param name="measureAsync">Returns null if there is nothing to report.</param>
+    /// <param name="show">Prints the report and returns the exit code.</param>
     internal Command Create<TReport>(
         Func<TOptions, BenchRun, Task<TReport?>> measureAsync,
         JsonTypeInfo<TReport> json,
@@ -97,8 +97,8 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         );
     }
 
-    /// <param name="takes">Allowed words, for the error message.</param>
-    /// <param name="parse">Gives nothing for a word that is not allowed.</param>
+    /// <param name="takes">The allowed values, for the error message.</param>
+    /// <param name="parse">Returns an empty array for an invalid value.</param>
     private void AddList<T>(
         Option<T[]> option,
         T[] value,
@@ -116,7 +116,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
             {
                 var parsed = parse(word);
                 if (parsed.Length == 0)
-                    result.AddError($"{option.Name} takes {takes}, not '{word}'");
+                    result.AddError($"{option.Name} accepts {takes}, not '{word}'");
                 values.AddRange(parsed);
             }
 

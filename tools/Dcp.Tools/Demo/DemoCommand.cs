@@ -10,7 +10,7 @@ using Spectre.Console;
 
 namespace Dcp.Tools.Demo;
 
-/// <summary><c>dcp demo</c>: shows dcp's main purpose in one command; see <see cref="DemoProgram"/>.</summary>
+/// <summary><c>dcp demo</c>: shows the effect of pooling. See <see cref="DemoProgram"/>.</summary>
 internal static class DemoCommand
 {
     public static Command Create()
@@ -19,21 +19,22 @@ internal static class DemoCommand
         Option<string?> database = new("--database")
         {
             Description =
-                "Database to use: cockroach or postgres for a new one, or a URI [default: a new one, of 'cockroach' on the PATH or else of the machine's PostgreSQL].",
+                "cockroach or postgres to start a temporary database, or the URI of an existing one [default: "
+                + "cockroach if it is on the PATH, otherwise postgres].",
             HelpName = "kind|uri",
         };
         Option<string?> binary = new("--binary")
         {
-            Description = "Program for --database cockroach [default: the one on the PATH].",
+            Description = "Binary for --database cockroach [default: the one on the PATH].",
             HelpName = "path",
         };
         Option<string> output = new("--out")
         {
-            Description = "Directory for results and report; created if it does not exist.",
+            Description = "Directory for the results and the report. Created if necessary.",
             DefaultValueFactory = _ => "dcp-demo",
             HelpName = "dir",
         };
-        Command command = new("demo", "Run the same work directly and through dcp, and report what pooling changes.")
+        Command command = new("demo", "Show the effect of pooling. Runs a workload directly and through dcp.")
         {
             database,
             binary,
@@ -73,8 +74,8 @@ internal static class DemoCommand
     }
 
     /// <summary>
-    /// Cycles that began too late for a fixed rate are reported, but are not an error of the database: other programs
-    /// kept the machine busy.
+    /// In a fixed-rate run, late cycles mean that the machine was busy, not that the database failed. They are
+    /// reported, but do not fail the demo.
     /// </summary>
     private static string? Complaint(RunResult run) =>
         run.Options.GetValueOrDefault("rate", "").Length == 0 && RunFailures.Of(run) is { AreTooMany: true } failures

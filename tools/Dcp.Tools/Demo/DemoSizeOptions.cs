@@ -8,36 +8,36 @@ using Dcp.Tools.Workload;
 
 namespace Dcp.Tools.Demo;
 
-/// <summary>The options for the size of a demo, with the defaults of its two sizes.</summary>
+/// <summary>Options for the size of the demo, with defaults for the full and the quick version.</summary>
 internal sealed class DemoSizeOptions
 {
     private readonly Option<bool> _quick = new("--quick")
     {
-        Description = "A short form: fewer clients, and shorter runs.",
+        Description = "Use fewer clients and shorter runs.",
     };
-    private readonly Option<int?> _connections = Count("--connections", "Connections of the clients", s =>
+    private readonly Option<int?> _connections = Count("--connections", "Client connections", s =>
         s.Connections
     );
     private readonly Option<int?> _pool = new("--pool-size")
     {
-        Description = "Servers in dcp's pool [default: 4 for each core].",
+        Description = "Server connections in dcp's pool [default: 4 per core].",
         HelpName = "n",
     };
     private readonly Option<int?> _workers = Count("--workers", "Worker processes", s => s.Workers);
-    private readonly Option<int?> _rounds = Count("--rounds", "Runs of each target", s => s.Rounds);
+    private readonly Option<int?> _rounds = Count("--rounds", "Runs per target", s => s.Rounds);
     private readonly Option<double?> _duration = new("--duration")
     {
-        Description = $"Seconds of a run; the other parts follow it{Default(s => $"{s.Seconds}")}.",
+        Description = $"Seconds per run, from which the other durations are derived{Default(s => $"{s.Seconds}")}.",
         HelpName = "s",
     };
     private readonly Option<int?> _iterations = new("--iterations")
     {
-        Description = "Cycles of each run that compares, in all, in place of its length.",
+        Description = "Total cycles per comparison run, instead of a fixed duration.",
         HelpName = "n",
     };
     private readonly Option<string> _steps = new("--steps")
     {
-        Description = $"Numbers of clients to draw a curve of{Default(s => string.Join(',', s.Steps))}.",
+        Description = $"Client counts for the throughput and latency curves{Default(s => string.Join(',', s.Steps))}.",
         HelpName = "n,n",
     };
     private readonly Option<int?> _flights = Count("--flights", "Flights in the database", s => s.Flights);
@@ -51,7 +51,7 @@ internal sealed class DemoSizeOptions
             command.Options.Add(option);
     }
 
-    /// <exception cref="WorkloadInputException">A value is not allowed.</exception>
+    /// <exception cref="Workload.WorkloadInputException">A value is invalid.</exception>
     internal DemoOptions Read(ParseResult parsed, string output)
     {
         var size = parsed.GetValue(_quick) ? DemoSize.Quick : DemoSize.Full;
@@ -76,12 +76,12 @@ internal sealed class DemoSizeOptions
     private static string Default(Func<DemoSize, string> value)
     {
         var (full, quick) = (value(DemoSize.Full), value(DemoSize.Quick));
-        return $" [default: {full}{(quick == full ? "" : $", with --quick {quick}")}]";
+        return $" [default: {full}{(quick == full ? "" : $", or {quick} with --quick")}]";
     }
 
     private static void RequirePositive(OptionResult result)
     {
         if (result.Tokens.Count == 1 && int.TryParse(result.Tokens[0].Value, out var value) && value < 1)
-            result.AddError($"{result.Option.Name} has to be at least 1.");
+            result.AddError($"{result.Option.Name} must be at least 1.");
     }
 }

@@ -8,12 +8,12 @@ using Dcp.Lab;
 
 namespace Dcp.Tools.Lab;
 
-/// <summary><c>dcp lab</c>: a cluster of hosts on a single machine, to watch failover and fencing.</summary>
+/// <summary><c>dcp lab</c>: runs a cluster on a single machine, to test failover and fencing.</summary>
 internal static class LabCommand
 {
     private static readonly Option<string> s_name = new("--name")
     {
-        Description = "Which lab, if there is more than one.",
+        Description = "Name of the lab, if you run more than one.",
         HelpName = "NAME",
         DefaultValueFactory = _ => "lab",
         Recursive = true,
@@ -23,7 +23,7 @@ internal static class LabCommand
     {
         Command command = new(
             "lab",
-            "A cluster with real daemons on this machine: hosts, links, fencing, and faults to try (Linux, root)."
+            "Test failover and fencing in a cluster on this machine. Runs the real daemons; requires Linux and root."
         )
         {
             s_name,
@@ -42,7 +42,7 @@ internal static class LabCommand
         return command;
     }
 
-    /// <summary>As <see cref="Verb.Runs"/>, with the lab that the command line names.</summary>
+    /// <summary>Like <see cref="Verb.Runs"/>, but also passes the lab selected on the command line.</summary>
     internal static Command Runs(
         this Command command,
         Func<ParseResult, LabDirectory, CancellationToken, Task<int>> act
@@ -52,20 +52,20 @@ internal static class LabCommand
         );
 
     private static Command Check() =>
-        new Command("check", "Say whether this machine can have a lab, and what it lacks.").Runs(
+        new Command("check", "Check whether this machine meets the requirements for a lab.").Runs(
             async (_, _) =>
             {
                 if (await LabRequirements.MissingAsync() is { } missing)
                     throw new ClusterException(missing);
-                await Console.Out.WriteLineAsync("a lab can be made here");
+                await Console.Out.WriteLineAsync("this machine can run a lab");
                 return ExitCode.Done;
             }
         );
 
     private static Command Status()
     {
-        Option<bool> json = new("--json") { Description = "Write one JSON object." };
-        Command command = new("status", "Show the address's host, the quorum, and each host's dcp.") { json };
+        Option<bool> json = new("--json") { Description = "Print the status as JSON." };
+        Command command = new("status", "Show the VIP's host, the quorum, and dcp's state on each host.") { json };
         return command.Runs(
             async (parsed, lab, _) =>
             {
@@ -86,10 +86,10 @@ internal static class LabCommand
         Argument<string> host = new("host") { Description = "ha1, ha2, ..., client or db" };
         Argument<string[]> words = new("command")
         {
-            Description = "What to run; after --, if it has options.",
+            Description = "Command to run. Put -- before it if it has options.",
             Arity = ArgumentArity.OneOrMore,
         };
-        Command command = new("exec", "Run a command in a host.") { host, words };
+        Command command = new("exec", "Run a command on a lab host.") { host, words };
         return command.Runs(
             async (parsed, lab, _) =>
             {
@@ -104,18 +104,18 @@ internal static class LabCommand
     }
 
     private static Command Down() =>
-        new Command("down", "End the lab and remove everything it had.").Runs(
+        new Command("down", "Stop the lab and remove all its resources.").Runs(
             async (_, lab, _) =>
             {
                 if (!Environment.IsPrivilegedProcess)
-                    throw new ClusterException("ending a lab needs root");
+                    throw new ClusterException("this command must be run as root");
                 var existed = lab.Exists;
                 var ended = await LabCleaner.CleanAsync(lab, TimeProvider.System);
                 var leftovers = LabCleaner.Leftovers(lab);
                 foreach (var leftover in leftovers)
-                    await Console.Error.WriteLineAsync($"still there: {leftover}");
+                    await Console.Error.WriteLineAsync($"could not remove: {leftover}");
                 await Console.Out.WriteLineAsync(
-                    existed || ended > 0 ? $"lab {lab.Name} is gone" : $"there was no lab {lab.Name}"
+                    existed || ended > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
                 );
                 return leftovers.Count == 0 ? ExitCode.Done : ExitCode.Violation;
             }

@@ -8,34 +8,35 @@ using Dcp.Lab.Drill;
 
 namespace Dcp.Tools.Lab;
 
-/// <summary><c>dcp lab drill</c>: exit code 4 after a violation.</summary>
+/// <summary><c>dcp lab drill</c>: injects faults, and exits with code 4 if it finds a violation.</summary>
 internal static class LabDrillCommand
 {
     private static readonly Option<int> s_rounds = new("--rounds", "-n")
     {
-        Description = "How often each fault is done.",
+        Description = "Number of times to inject each fault.",
         DefaultValueFactory = _ => 1,
     };
     private static readonly Option<int?> s_total = new("--total")
     {
-        Description = "How many faults in all, instead of rounds.",
+        Description = "Total number of faults, instead of --rounds.",
         HelpName = "N",
     };
     private static readonly Option<int> s_load = new("--load")
     {
-        Description = "Busy processes during the drill.",
+        Description = "Number of CPU-bound processes to run during the drill.",
         DefaultValueFactory = _ => 0,
     };
     private static readonly Option<int> s_patience = new("--patience")
     {
         Description =
-            "How long a client waits for its answer, in ms; more on a busy machine, where an answer later than this is no outage.",
+            "Connect timeout in milliseconds. Raise it on a busy machine, so that slow responses do not count "
+            + "as an outage.",
         DefaultValueFactory = _ => (int)DrillPlan.DefaultPatience.TotalMilliseconds,
     };
 
     private static readonly Option<string[]> s_faults = new("--faults")
     {
-        Description = $"Which faults, of {string.Join(", ", DrillFaultNames.All)} (default all).",
+        Description = $"Faults to inject: any of {string.Join(", ", DrillFaultNames.All)} (default all).",
         HelpName = "X,X",
         AllowMultipleArgumentsPerToken = true,
     };
@@ -50,7 +51,7 @@ internal static class LabDrillCommand
         s_patience.Validators.Add(result => Require(result, "--patience", 20, 10_000));
         Command command = new(
             "drill",
-            "Inject faults into the host that has the address, and measure what clients see."
+            "Inject faults into the host that holds the VIP, and measure the effect on clients."
         )
         {
             s_rounds,
@@ -87,7 +88,7 @@ internal static class LabDrillCommand
                 }
                 finally
                 {
-                    // An interruption or a failure leaves the rounds before it.
+                    // Report the completed rounds even after an interruption or a failure.
                     if (runner.Report is { Rounds.Count: > 0 } report)
                     {
                         await Console.Out.WriteAsync(report.ToText());
@@ -110,6 +111,6 @@ internal static class LabDrillCommand
                 || value > most
             )
         )
-            result.AddError($"{name} takes a number from {least} to {most}");
+            result.AddError($"{name} must be between {least} and {most}");
     }
 }

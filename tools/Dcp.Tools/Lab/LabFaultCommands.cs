@@ -13,13 +13,13 @@ internal static class LabFaultCommands
         yield return Move();
         yield return Fault(
             "kill",
-            "Kill the host, as a power cut does, or its dcp.",
+            "Simulate a power failure on a host, or kill only its dcp.",
             ["host", "dcp"],
             LabFaults.KillAsync
         );
         yield return Fault(
             "freeze",
-            "Freeze the host with all its processes, or its dcp.",
+            "Freeze all processes on a host, or only its dcp.",
             ["host", "dcp"],
             (host, part) =>
             {
@@ -29,26 +29,26 @@ internal static class LabFaultCommands
         );
         yield return Fault(
             "cut",
-            "Cut the host's cable, or only its way to the database.",
+            "Disconnect a host from the network, or only from the database.",
             ["link", "db"],
             LabFaults.CutAsync
         );
-        yield return Fault("heal", "Undo every fault of a host.", null, (host, _) => LabFaults.HealAsync(host));
+        yield return Fault("heal", "Undo all faults on a host.", null, (host, _) => LabFaults.HealAsync(host));
     }
 
     private static Command Move()
     {
         Argument<string?> to = new("to")
         {
-            Description = "The host it moves to; another one if none is given.",
+            Description = "Destination host [default: any other host].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command command = new("move", "Move the floating address in good order.") { to };
+        Command command = new("move", "Move the virtual IP address in a planned switchover.") { to };
         return command.Runs(
             async (parsed, lab, cancellation) =>
             {
                 var target = await new LabFaults(new LabHosts(lab)).MoveAsync(parsed.GetValue(to), cancellation);
-                await Console.Out.WriteLineAsync($"the address is at {target}");
+                await Console.Out.WriteLineAsync($"the VIP is on {target}");
                 return ExitCode.Done;
             }
         );

@@ -8,12 +8,12 @@ using Dcp.Lab.Drill;
 
 namespace Dcp.Tools.Lab;
 
-/// <summary>Hidden verbs, which the lab uses to start its own processes.</summary>
+/// <summary>Hidden commands that the lab uses to start its own processes.</summary>
 internal static class LabInnerCommands
 {
     internal static IEnumerable<Command> Create()
     {
-        yield return new Command("bmc", "The lab's power management.") { Hidden = true }.Runs(
+        yield return new Command("bmc", "Run the lab's power controller.") { Hidden = true }.Runs(
             async (_, lab, cancellation) =>
             {
                 await new LabBmc(lab, TimeProvider.System).RunAsync(cancellation);
@@ -21,7 +21,7 @@ internal static class LabInnerCommands
             }
         );
         Argument<string> outside = new("outside");
-        Command doors = new("doors", "The ports of the loopback that lead into the lab.") { outside };
+        Command doors = new("doors", "Forward loopback ports into the lab.") { outside };
         doors.Hidden = true;
         yield return doors.Runs(
             async (parsed, lab, cancellation) =>
@@ -30,14 +30,14 @@ internal static class LabInnerCommands
                 return ExitCode.Done;
             }
         );
-        Option<string?> action = new("--action", "-o") { Description = "Instead of stdin's." };
-        Command fence = new("fence", "The lab's fence agent; options on stdin.") { action };
+        Option<string?> action = new("--action", "-o") { Description = "Overrides the action from stdin." };
+        Command fence = new("fence", "Run the lab's fence agent, with options from stdin.") { action };
         fence.Hidden = true;
         fence.SetAction(
             (parsed, _) => LabFenceAgent.RunAsync(Console.In, Console.Out, Console.Error, parsed.GetValue(action))
         );
         yield return fence;
-        yield return new Command("probe", "The clients of a drill; told by stdin what to do.") { Hidden = true }.Runs(
+        yield return new Command("probe", "Run a drill's clients, controlled through stdin.") { Hidden = true }.Runs(
             async (_, _) =>
             {
                 await new ProbeProgram(Console.In, Console.Out, TimeProvider.System).RunAsync();

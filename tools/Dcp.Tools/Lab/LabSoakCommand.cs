@@ -6,12 +6,12 @@ using Dcp.Lab.Drill;
 
 namespace Dcp.Tools.Lab;
 
-/// <summary><c>dcp lab soak</c>: exit code 4 if a busy host was treated as lost.</summary>
+/// <summary><c>dcp lab soak</c>: exits with code 4 if a busy host was treated as failed.</summary>
 internal static class LabSoakCommand
 {
     private static readonly Option<double> s_minutes = new("--minutes")
     {
-        Description = "For how long.",
+        Description = "Duration of the test.",
         DefaultValueFactory = _ => 10,
     };
     private static readonly ReportFileOption s_json = new();
@@ -21,9 +21,9 @@ internal static class LabSoakCommand
         s_minutes.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<double>() is not (> 0 and <= 1440))
-                result.AddError("--minutes takes a number above 0, and 1440 at most");
+                result.AddError("--minutes must be greater than 0 and at most 1440");
         });
-        Command command = new("soak", "Keep every core busy in every host, and check that no host is taken for dead.")
+        Command command = new("soak", "Saturate the CPUs on all hosts, and check that none is declared dead.")
         {
             s_minutes,
             s_json,

@@ -10,24 +10,24 @@ internal static class LabUpCommand
 {
     private static readonly Option<int> s_nodes = new("--nodes")
     {
-        Description = "Hosts in the cluster: 2 or 3.",
+        Description = "Number of hosts: 2 or 3.",
         DefaultValueFactory = _ => 2,
     };
     private static readonly Option<int> s_vips = new("--vips")
     {
-        Description = $"Floating addresses: 1 to {LabPlan.MostVips}, spread over the hosts.",
+        Description = $"Number of virtual IP addresses: 1 to {LabPlan.MostVips}, spread across the hosts.",
         DefaultValueFactory = _ => 1,
     };
-    private static readonly Option<bool> s_ipv6 = new("--ipv6") { Description = "One IPv6 address more." };
+    private static readonly Option<bool> s_ipv6 = new("--ipv6") { Description = "Add an IPv6 VIP." };
     private static readonly Option<int> s_token = new("--token")
     {
-        Description = "Corosync's token in milliseconds: how long a host may be silent.",
+        Description = "Corosync's token timeout in milliseconds: how long a host may be unresponsive.",
         DefaultValueFactory = _ => DefaultToken,
     };
 
     private static readonly Option<bool> s_install = new("--install")
     {
-        Description = "Install the Debian packages that are missing.",
+        Description = "Install any missing Debian packages.",
     };
 
     internal const int DefaultToken = 500;
@@ -37,14 +37,14 @@ internal static class LabUpCommand
         s_nodes.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int>() is not (2 or 3))
-                result.AddError("--nodes takes 2 or 3");
+                result.AddError("--nodes must be 2 or 3");
         });
         s_vips.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int>() is not (>= 1 and <= LabPlan.MostVips))
-                result.AddError($"--vips takes 1 to {LabPlan.MostVips}");
+                result.AddError($"--vips must be between 1 and {LabPlan.MostVips}");
         });
-        Command command = new("up", "Make a lab and wait until its floating address answers.")
+        Command command = new("up", "Create a lab and wait until its virtual IP address responds.")
         {
             s_nodes,
             s_vips,

@@ -10,10 +10,10 @@ using Dcp.Workload.Running.Comparing;
 namespace Dcp.Tools.Workload;
 
 /// <summary>
-/// Prints and stores the results of a comparison. Each run is written as soon as it has ended, so that a later failure
+/// Prints and stores the results of a comparison. Each run is written as soon as it finishes, so that a later failure
 /// loses nothing.
 /// </summary>
-/// <param name="json">Print <c>compare.json</c>, and nothing else.</param>
+/// <param name="json">Print only <c>compare.json</c>.</param>
 /// <param name="directory">Directory for the files; null for none.</param>
 internal sealed class CompareOutput(bool json, string? directory, int rounds) : IComparisonObserver
 {

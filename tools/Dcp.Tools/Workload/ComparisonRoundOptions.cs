@@ -14,25 +14,25 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
     {
         Option<int> rounds = new("--rounds")
         {
-            Description = "Runs of each target, in alternating order.",
+            Description = "Runs per target, in alternating order.",
             DefaultValueFactory = _ => 3,
             HelpName = "n",
         };
         Add(rounds, (o, v) => o with { Rounds = v });
         Option<double> pause = new("--pause")
         {
-            Description = "Seconds between two runs.",
+            Description = "Seconds to pause between runs.",
             DefaultValueFactory = _ => 5,
             HelpName = "s",
         };
         Add(pause, (o, v) => o with { Pause = WorkloadOptions.Seconds(pause.Name, v)!.Value });
-        Flag("--no-control", "Do not run the first target against itself, which shows how much equal runs differ.", o =>
+        Flag("--no-control", "Skip the control runs of the first target, which measure run-to-run variation.", o =>
             o with
             {
                 HasControl = false,
             }
         );
-        Flag("--init", "Make the workload's data again before each run, in the size that it has.", o =>
+        Flag("--init", "Reload the workload's data at its current size before each run.", o =>
             o with
             {
                 IsFresh = true,
@@ -40,7 +40,7 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
         );
     }
 
-    /// <exception cref="WorkloadInputException">A value is not allowed.</exception>
+    /// <exception cref="Workload.WorkloadInputException">A value is invalid.</exception>
     internal ComparisonOptions Read(
         ParseResult parsed,
         WorkloadLoadOptions load,
@@ -48,7 +48,8 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
     ) => Read(parsed, new ComparisonOptions { Work = SteadyWork(load, parsed), Targets = targets });
 
     /// <summary>
-    /// Leaves the start out of timed runs, in which all clients meet new sessions at once. It has a figure of its own.
+    /// Adds a default warm-up to timed runs, because all clients start on new sessions at once. That phase is reported
+    /// separately.
     /// </summary>
     private static RunOptions SteadyWork(WorkloadLoadOptions load, ParseResult parsed)
     {

@@ -3,7 +3,7 @@ using Dcp.Cli.Commands;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary>Prints each report of progress on a line of its own, at once and in order.</summary>
+/// <summary>Prints each progress message on its own line, immediately and in order.</summary>
 internal sealed class ConsoleProgress : IProgress<string>
 {
     public void Report(string value) => Console.Out.WriteLine(value);

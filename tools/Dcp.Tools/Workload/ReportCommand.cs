@@ -5,18 +5,20 @@ using Dcp.Workload.Report;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary><c>dcp report DIR</c>: writes <c>report.html</c> and its figures from the results in a directory.</summary>
+/// <summary>
+/// <c>dcp report DIR</c>: writes <c>report.html</c> and its data files from the results in a directory.
+/// </summary>
 internal static class ReportCommand
 {
     public static Command Create()
     {
         Argument<string> directory = new("DIR")
         {
-            Description = "Directory with results of runs (*.run.json); the report is written next to them.",
+            Description = "Directory with run results (*.run.json). The report is written there too.",
         };
         Command command = new(
             "report",
-            "Make report.html, which needs no network, and its figures as CSV and JSON, from results alone."
+            "Generate an HTML report from saved results. It works offline, and its data is saved as CSV and JSON."
         )
         {
             directory,
@@ -28,7 +30,7 @@ internal static class ReportCommand
                 var console = parsed.InvocationConfiguration;
                 await console.Output.WriteLineAsync(ReportBuilder.Write(parsed.GetRequiredValue(directory), damaged));
                 foreach (var complaint in damaged)
-                    await Verb.ComplainAsync(console.Error, $"left out: {complaint}", ExitCode.BadInput);
+                    await Verb.ComplainAsync(console.Error, $"skipped: {complaint}", ExitCode.BadInput);
                 return damaged.Count == 0 ? ExitCode.Done : ExitCode.BadInput;
             }
         );

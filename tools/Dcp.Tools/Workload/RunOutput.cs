@@ -10,11 +10,11 @@ namespace Dcp.Tools.Workload;
 
 /// <summary>
 /// Prints and stores the tables and files of a run. If a file cannot be written, the run continues, the others are
-/// written, and the missing one is named at the end.
+/// written, and the failure is reported at the end.
 /// </summary>
-/// <param name="json">Print the result as JSON, and nothing else.</param>
+/// <param name="json">Print only the result, as JSON.</param>
 /// <param name="save">Directory for CSV and summary; null for none.</param>
-/// <param name="output">Directory for the result's file; null for none.</param>
+/// <param name="output">Directory for the result file; null for none.</param>
 internal sealed class RunOutput(bool json, bool quiet, string? save, string? output)
     : IProgress<RunProgress>,
         IDisposable
@@ -22,7 +22,7 @@ internal sealed class RunOutput(bool json, bool quiet, string? save, string? out
     private readonly FileKeeper _files = new();
     private StreamWriter? _csv;
 
-    /// <summary>Prints and stores the table of a period that has ended.</summary>
+    /// <summary>Prints and stores the table of a completed period.</summary>
     public void Report(RunProgress value)
     {
         if (value.Period is not IReadOnlyList<PeriodRow> rows)
@@ -63,7 +63,7 @@ internal sealed class RunOutput(bool json, bool quiet, string? save, string? out
         }
         catch (IOException)
         {
-            // The rest could not be written, which was reported earlier.
+            // Flushing failed, and the write error has already been reported.
         }
     }
 

@@ -4,11 +4,11 @@ using Dcp.Cli.Commands;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary><c>dcp workload</c>: puts load on a database, and measures the results for its clients.</summary>
+/// <summary><c>dcp workload</c>: generates load on a database and measures it from the clients' side.</summary>
 internal static class WorkloadCommand
 {
     internal static Command Create() =>
-        new("workload", "Run a workload against a database, directly or through a pooler, and measure it.")
+        new("workload", "Generate load on a database, directly or through a pooler, and measure it.")
         {
             WorkloadListCommand.Create(),
             WorkloadInitCommand.Create(),

@@ -16,23 +16,23 @@ internal static class WorkloadCompareCommand
         ComparisonRoundOptions rounds = new();
         Option<string[]> targets = new("--targets")
         {
-            Description = "What to compare: NAME=URI, with commas between; the others are compared with the first.",
+            Description = "Comma-separated NAME=URI pairs to compare. The first is the baseline.",
             HelpName = "name=uri,...",
             Required = true,
         };
         Option<string[]> consoles = new("--console")
         {
-            Description = "Admin consoles of targets that are poolers, asked how long clients wait.",
+            Description = "Admin consoles of the targets that are poolers, polled for client wait times.",
             HelpName = "name=uri,...",
         };
         Option<string> name = new("--name")
         {
-            Description = "First part of the runs' names [default: the workload's name].",
+            Description = "Prefix for the run names [default: the workload's name].",
             HelpName = "name",
         };
         Option<string> sample = new("--sample")
         {
-            Description = "Sample the database each second of a run, by this login to it, for reports.",
+            Description = "Collect database metrics for reports from this URI, once per second.",
             HelpName = "uri",
         };
         Option<string> output = new("--out")
@@ -40,8 +40,8 @@ internal static class WorkloadCompareCommand
             Description = "Directory for NAME.TARGET.rN.run.json, compare.json and compare.csv.",
             HelpName = "dir",
         };
-        Option<bool> json = new("--json") { Description = "Print the figures as JSON, and nothing else." };
-        Command command = new("compare", "Run the same work against several targets in rounds, and compare them.")
+        Option<bool> json = new("--json") { Description = "Print only the results, as JSON." };
+        Command command = new("compare", "Compare several targets by running the same workload against each.")
         {
             targets,
             consoles,

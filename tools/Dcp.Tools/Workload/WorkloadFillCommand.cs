@@ -13,25 +13,25 @@ internal static class WorkloadFillCommand
         var uri = WorkloadOptions.Uri();
         Option<string> rows = new("--rows")
         {
-            Description = "Rows of each table; TABLE=N says it of one.",
+            Description = "Rows per table. TABLE=N overrides the number for one table.",
             HelpName = "N,TABLE=N",
             DefaultValueFactory = _ => "10000",
         };
         Option<string[]> values = new("--set")
         {
-            Description = "What a column may hold: TABLE.COLUMN=one|another, or TABLE.COLUMN=1..5.",
+            Description = "Values for a column: TABLE.COLUMN=a|b or TABLE.COLUMN=1..5.",
             HelpName = "TABLE.COLUMN=VALUES",
             DefaultValueFactory = _ => [],
         };
         Option<int> seed = new("--seed")
         {
-            Description = "Where random numbers begin: the same seed makes the same data.",
+            Description = "Random seed. The same seed generates the same data.",
             HelpName = "n",
             DefaultValueFactory = _ => 1,
         };
         Command command = new(
             "fill",
-            "Make test data for your own tables, as their types, keys and checks allow; tables with rows are left alone."
+            "Generate test data that fits your tables' types and constraints. Tables that have rows are skipped."
         )
         {
             uri,

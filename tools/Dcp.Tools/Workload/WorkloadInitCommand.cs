@@ -12,16 +12,16 @@ internal static class WorkloadInitCommand
 {
     internal static Command Create()
     {
-        Argument<string> name = new("workload") { Description = "Which workload; 'dcp workload list' lists them." };
+        Argument<string> name = new("workload") { Description = "Workload name; see 'dcp workload list'." };
         var uri = WorkloadOptions.Uri();
-        Command command = new("init", "Make a workload's tables and data; does nothing if they exist in the same size.")
+        Command command = new("init", "Create a workload's tables and data, unless they exist at that size.")
         {
             name,
             uri,
         };
 
-        // There is an option for each argument of any workload. If the chosen workload does not have it, the error
-        // lists those that it has.
+        // Every argument of every workload becomes an option. If the chosen workload does not support one, the error
+        // lists those that it does.
         List<Func<ParseResult, (string Name, string? Value)>> readers = [];
         foreach (
             var group in WorkloadRegistry

@@ -7,15 +7,15 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary><c>dcp workload list</c>: the workloads and their arguments.</summary>
+/// <summary><c>dcp workload list</c>: lists the workloads and their arguments.</summary>
 internal static class WorkloadListCommand
 {
     private const string Scripts = """
 
-        FILE.sql: your own, from SQL files in the form of pgbench's scripts
-        a.sql+b.sql: several in order in each cycle; a.sql@3,b.sql@1: one of them in each, by weight
-        DIRECTORY: all of its files in the order of their names; init.sql and verify.sql make and check their data
-        'dcp workload list FILE.sql' checks a file and shows the arguments that its variables make.
+        FILE.sql: your own workload, written as pgbench scripts
+        a.sql+b.sql: each cycle runs both in order; a.sql@3,b.sql@1: each cycle runs one, chosen by weight
+        DIRECTORY: its files in name order; init.sql creates the data and verify.sql checks it
+        'dcp workload list FILE.sql' checks a file and lists the variables that you can pass as arguments.
 
         """;
 
@@ -23,7 +23,7 @@ internal static class WorkloadListCommand
     {
         Argument<string?> name = new("workload")
         {
-            Description = "One workload, or SQL files, to list alone.",
+            Description = "Show only this workload or these SQL files.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         Command command = new("list", "List the workloads with their transactions and arguments.") { name };
@@ -42,8 +42,8 @@ internal static class WorkloadListCommand
     private static string Describe(IWorkload workload) =>
         $"{workload.Name}: {workload.Description}\n"
         + $"transactions: {string.Join(", ", workload.Operations)}\n"
-        + (workload.InitArguments.Count == 0 ? "" : $"\n{Table("Argument of init", workload.InitArguments)}")
-        + $"\n{Table("Argument of run", workload.Arguments)}";
+        + (workload.InitArguments.Count == 0 ? "" : $"\n{Table("Init argument", workload.InitArguments)}")
+        + $"\n{Table("Run argument", workload.Arguments)}";
 
     private static string Table(string heading, IReadOnlyList<WorkloadArgument> arguments) =>
         SimpleTable.Format(
@@ -53,7 +53,7 @@ internal static class WorkloadListCommand
                 new("Allowed", IsNumber: false),
                 new("Meaning", IsNumber: false),
             ],
-            [.. arguments.Select(a => (IReadOnlyList<string>)[a.Name, a.Default ?? "(needed)", a.Allowed, a.Meaning])],
+            [.. arguments.Select(a => (IReadOnlyList<string>)[a.Name, a.Default ?? "required", a.Allowed, a.Meaning])],
             TextWidth.OfTerminal()
         );
 }

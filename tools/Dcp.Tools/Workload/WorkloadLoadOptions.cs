@@ -7,51 +7,51 @@ using Dcp.Workload.Running.Metrics;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary>The options for the load of a run, which <c>run</c> and <c>compare</c> share.</summary>
+/// <summary>The load options shared by <c>run</c> and <c>compare</c>.</summary>
 internal sealed class WorkloadLoadOptions
 {
     private readonly OptionSet<RunOptions> _options = new();
     private readonly Option _warmUp;
     private readonly Argument<string> _name = new("workload")
     {
-        Description = "Which workload; 'dcp workload list' lists them.",
+        Description = "Workload name; see 'dcp workload list'.",
     };
     private readonly Option<string> _port = new("--port", "-p")
     {
         Description =
-            "Show the run to Prometheus at http://127.0.0.1:PORT/metrics, or on ADDRESS:PORT [default: nowhere].",
+            "Serve Prometheus metrics at http://127.0.0.1:PORT/metrics, or on ADDRESS:PORT [default: off].",
         HelpName = "port",
     };
 
     internal WorkloadLoadOptions()
     {
-        Number<int>("--concurrency", "Connections, over all workers.", (o, v) => o with { Connections = v }, 1, "-c");
+        Number<int>("--concurrency", "Total number of connections.", (o, v) => o with { Connections = v }, 1, "-c");
         Number<int>("--workers", "Worker processes.", (o, v) => o with { Workers = v }, 1);
         Number<long>(
             "--iterations",
-            "Cycles, over all connections [default: no limit].",
+            "Total cycles across all connections [default: no limit].",
             (o, v) => o with { Iterations = v },
             alias: "-i"
         );
         Seconds(
             "--duration",
-            "Seconds after which no cycle begins [default: no limit].",
+            "Stop starting cycles after this many seconds [default: no limit].",
             (o, v) => o with { Duration = v },
             alias: "-d"
         );
         Number<double>(
             "--rate",
-            "Cycles a second over all connections, latencies counted from when they are due [default: as many as there can be].",
+            "Total cycles per second. Latency is measured from the scheduled start [default: no limit].",
             (o, v) => o with { Rate = v }
         );
-        _warmUp = Seconds("--warmup", "Seconds whose cycles do not count.", (o, v) => o with { WarmUp = v });
-        Text("--steps", "n,n", "Connections of one level after the other, as in 64,128,256, instead of -c.", (o, v) =>
+        _warmUp = Seconds("--warmup", "Warm-up seconds, excluded from results.", (o, v) => o with { WarmUp = v });
+        Text("--steps", "n,n", "Connection counts to step through instead of -c, such as 64,128,256.", (o, v) =>
             o with
             {
                 Steps = WorkloadOptions.Steps(v),
             }
         );
-        Seconds("--step-duration", "Seconds that each level runs, its warm-up not counted.", (o, v) =>
+        Seconds("--step-duration", "Seconds per step, excluding warm-up.", (o, v) =>
             o with
             {
                 Duration = v,
@@ -60,7 +60,7 @@ internal sealed class WorkloadLoadOptions
         Text(
             "--schedule",
             "file",
-            "File of phases, in which connections come and go: each line has connections, rate, ramp, minutes.",
+            "File with one load phase per line: connections, rate, ramp seconds, minutes.",
             (o, v) => o with { Schedule = LoadSchedule.Read(v) }
         );
         AddConnections();
@@ -74,7 +74,7 @@ internal sealed class WorkloadLoadOptions
         command.Options.Add(_port);
     }
 
-    /// <summary>Runs an action with an endpoint for Prometheus, if one is configured.</summary>
+    /// <summary>Runs an action with a Prometheus endpoint, if one is configured.</summary>
     internal async Task<int> ShowAsync(ParseResult parsed, Func<MetricsEndpoint?, Task<int>> run)
     {
         if (parsed.GetValue(_port) is not string port)
@@ -83,31 +83,30 @@ internal sealed class WorkloadLoadOptions
         return await run(metrics);
     }
 
-    /// <exception cref="WorkloadInputException">A value is not allowed, or the arguments are not
-    /// JSON.</exception>
+    /// <exception cref="Workload.WorkloadInputException">A value is invalid, or the arguments are not JSON.</exception>
     internal RunOptions Read(ParseResult parsed, string uri) =>
         _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_name), Uri = uri });
 
-    /// <summary>The command line sets a warm-up, perhaps to none.</summary>
+    /// <summary>True if the command line sets a warm-up, even one of zero.</summary>
     internal bool SetsWarmUp(ParseResult parsed) => parsed.GetResult(_warmUp) is { Implicit: false };
 
     private void AddConnections()
     {
         Seconds(
             "--ramp",
-            "Seconds over which the connections start, evenly [default: all are opened before the first cycle].",
+            "Start the connections evenly over this many seconds [default: open all before the first cycle].",
             (o, v) => o with { Ramp = v },
             alias: "-r"
         );
         Seconds(
             "--open-limit",
-            "Seconds within which all connections have to be open.",
+            "Timeout in seconds for opening all connections.",
             (o, v) => o with { OpenLimit = v },
             300
         );
         Seconds(
             "--conn-duration",
-            "Seconds until a connection is reopened, 20 % more or less [default: never].",
+            "Reconnect after this many seconds, with 20 % jitter [default: never].",
             (o, v) => o with { ConnectionLifetime = v },
             alias: "-k"
         );
@@ -115,7 +114,7 @@ internal sealed class WorkloadLoadOptions
 
     private void AddWork()
     {
-        Text("--args", "json", "Arguments of the workload: a JSON object, or a file with one.", (o, v) =>
+        Text("--args", "json", "Workload arguments, as a JSON object or a JSON file.", (o, v) =>
             o with
             {
                 Arguments = WorkloadOptions.ReadArguments(v),
@@ -128,13 +127,13 @@ internal sealed class WorkloadLoadOptions
             (o, v) => o with { ApplicationName = v },
             "-a"
         );
-        _options.Flag("--no-autocommit", "Make each step of a cycle one explicit transaction.", o =>
+        _options.Flag("--no-autocommit", "Run each step of a cycle in an explicit transaction.", o =>
             o with
             {
                 Autocommit = false,
             }
         );
-        _options.Flag("--no-prepare", "Use no prepared statements, for poolers that cannot take them.", o =>
+        _options.Flag("--no-prepare", "Disable prepared statements, for poolers that do not support them.", o =>
             o with
             {
                 Prepare = false,
@@ -142,10 +141,10 @@ internal sealed class WorkloadLoadOptions
         );
         Number<int>(
             "--seed",
-            "Where random numbers begin; runs with the same one do the same work [default: drawn].",
+            "Random seed. Runs with the same seed do the same work [default: random].",
             (o, v) => o with { Seed = v }
         );
-        Text("--title", "text", "What it is to show, as a heading in reports.", (o, v) => o with { Title = v });
+        Text("--title", "text", "Heading for this run in reports.", (o, v) => o with { Title = v });
     }
 
     private Option Number<TValue>(

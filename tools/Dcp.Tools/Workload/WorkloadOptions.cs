@@ -8,7 +8,7 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary>Options that several verbs of <c>dcp workload</c> share, and the parsing of their values.</summary>
+/// <summary>Defines and parses the options shared by subcommands of <c>dcp workload</c>.</summary>
 internal static class WorkloadOptions
 {
     private const double LongestSeconds = 30 * 24 * 3600;
@@ -16,7 +16,7 @@ internal static class WorkloadOptions
     internal static Option<string> Uri() =>
         new("--uri")
         {
-            Description = "What to connect to: postgresql://user:password@host:port/database?sslmode=prefer",
+            Description = "Connection URI: postgresql://user:password@host:port/database?sslmode=prefer",
             HelpName = "uri",
             Required = true,
         };
@@ -27,11 +27,11 @@ internal static class WorkloadOptions
         {
             null => null,
             >= 0 and <= LongestSeconds => TimeSpan.FromSeconds(given.Value),
-            _ => throw new WorkloadInputException($"{option}: 0 to {LongestSeconds} seconds are allowed, not {given}"),
+            _ => throw new WorkloadInputException($"{option} must be 0 to {LongestSeconds} seconds, not {given}"),
         };
 
-    /// <summary>Reads <c>--steps</c>: numbers with commas between them.</summary>
-    /// <exception cref="WorkloadInputException">The text has another form.</exception>
+    /// <summary>Reads <c>--steps</c>: comma-separated numbers.</summary>
+    /// <exception cref="WorkloadInputException">The text is not such a list.</exception>
     internal static IReadOnlyList<int> Steps(string? given) =>
         given is null
             ? []
@@ -43,7 +43,7 @@ internal static class WorkloadOptions
                         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var step)
                             ? step
                             : throw new WorkloadInputException(
-                                $"--steps: '{text}' is not a number of connections; 64,128,256 for instance is allowed"
+                                $"--steps: '{text}' is not a number; expected a list such as 64,128,256"
                             )
                     ),
             ];
@@ -58,7 +58,7 @@ internal static class WorkloadOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new WorkloadInputException($"directory '{given}' cannot be made: {e.Message}", e);
+            throw new WorkloadInputException($"cannot create directory '{given}': {e.Message}", e);
         }
     }
 
@@ -78,7 +78,7 @@ internal static class WorkloadOptions
         catch (WorkloadInputException e)
         {
             throw new WorkloadInputException(
-                $"--args is neither a JSON object nor a file that can be read: {e.Message}",
+                $"--args is neither a JSON object nor a readable file: {e.Message}",
                 e
             );
         }

@@ -9,14 +9,14 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Tools.Workload;
 
-/// <summary><c>dcp workload run NAME</c>: runs a workload and prints the results for its clients.</summary>
+/// <summary><c>dcp workload run NAME</c>: runs a workload and prints its throughput and latencies.</summary>
 internal static class WorkloadRunCommand
 {
     internal static Command Create()
     {
         WorkloadLoadOptions load = new();
         var uri = WorkloadOptions.Uri();
-        Option<bool> quiet = new("--quiet", "-q") { Description = "Print no periodic tables." };
+        Option<bool> quiet = new("--quiet", "-q") { Description = "Do not print periodic statistics." };
         Option<string> runName = new("--name")
         {
             Description = "Name of the run [default: workload and start time].",
@@ -24,33 +24,33 @@ internal static class WorkloadRunCommand
         };
         Option<string> target = new("--target")
         {
-            Description = "A name for what is connected to; runs are compared by it.",
+            Description = "Label for the target. Reports compare runs by this label.",
             DefaultValueFactory = _ => "direct",
             HelpName = "name",
         };
         Option<string> console = new("--console")
         {
-            Description = "Admin console of the pooler, asked each second how long clients wait.",
+            Description = "The pooler's admin console, polled once per second for client wait times.",
             HelpName = "uri",
         };
         Option<string> sample = new("--sample")
         {
             Description =
-                "Sample the database (and with --console the pooler) each second, by this login to it, for reports.",
+                "Collect database metrics for reports from this URI every second (with --console, pooler metrics too).",
             HelpName = "uri",
         };
         Option<string> save = new("--save", "-s")
         {
-            Description = "Directory for NAME.csv (the periodic tables) and NAME.txt (the summary).",
+            Description = "Directory for NAME.csv (periodic statistics) and NAME.txt (the summary).",
             HelpName = "dir",
         };
         Option<string> output = new("--out")
         {
-            Description = "Directory for NAME.run.json, from which reports are made.",
+            Description = "Directory for NAME.run.json, the input for 'dcp report'.",
             HelpName = "dir",
         };
-        Option<bool> json = new("--json") { Description = "Print the result as JSON, and nothing else." };
-        Command command = new("run", "Run a workload and print what its clients saw.") { uri };
+        Option<bool> json = new("--json") { Description = "Print only the result, as JSON." };
+        Command command = new("run", "Run a workload and print its throughput and latencies.") { uri };
         load.AddTo(command);
         foreach (var option in new Option[] { quiet, runName, target, console, sample, save, output, json })
             command.Options.Add(option);

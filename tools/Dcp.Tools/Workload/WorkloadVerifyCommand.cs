@@ -11,11 +11,11 @@ internal static class WorkloadVerifyCommand
 {
     internal static Command Create()
     {
-        Argument<string> name = new("workload") { Description = "Which workload; 'dcp workload list' lists them." };
+        Argument<string> name = new("workload") { Description = "Workload name; see 'dcp workload list'." };
         var uri = WorkloadOptions.Uri();
         Command command = new(
             "verify",
-            "Check that a workload's data is whole; exits 4 and says what is wrong if it is not."
+            "Check a workload's data for consistency. Lists any violations and exits with 4."
         )
         {
             name,
@@ -47,6 +47,6 @@ internal static class WorkloadVerifyCommand
     {
         var examples = string.Join("; ", check.Examples);
         var more = check.Wrong > check.Examples.Count ? "; ..." : "";
-        return $"WRONG: {check.Claim}: not so for {check.Wrong:N0} of {check.Checked:N0}: {examples}{more}";
+        return $"WRONG: {check.Claim}: violated by {check.Wrong:N0} of {check.Checked:N0}: {examples}{more}";
     }
 }

@@ -8,14 +8,14 @@ using Dcp.Workload.Running.Workers;
 namespace Dcp.Tools.Workload;
 
 /// <summary>
-/// <c>dcp workload worker</c>, hidden: one of a run's processes. It also receives a terminal's Ctrl-C, but only the
-/// runner ends it.
+/// <c>dcp workload worker</c>, hidden: a worker process of a run. It ignores the terminal's Ctrl-C, because only the
+/// runner may stop it.
 /// </summary>
 internal static class WorkloadWorkerCommand
 {
     internal static Command Create()
     {
-        Command command = new(ProcessLauncher.Verb, "One worker process of a run; started by 'dcp workload run' alone.")
+        Command command = new(ProcessLauncher.Verb, "Run a worker process. Used internally by 'dcp workload run'.")
         {
             Hidden = true,
         };
@@ -40,7 +40,7 @@ internal static class WorkloadWorkerCommand
         }
         catch (IOException e)
         {
-            // The runner has ended, so no process would read a report.
+            // The runner has exited, so there is no process to report to.
             return await Verb.ComplainAsync(Console.Error, e.Message, ExitCode.OutsideFailed);
         }
     }

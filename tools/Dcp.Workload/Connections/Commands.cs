@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Connections;
 
-/// <summary>Commands that are needed once, and typed parameters by position.</summary>
+/// <summary>Helpers for one-off commands and typed positional parameters.</summary>
 internal static class Commands
 {
     public static void Set<T>(this NpgsqlBatchCommand part, int index, T value) =>
@@ -26,7 +26,7 @@ internal static class Commands
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>The first value of the answer; the default if there is none of this type.</summary>
+    /// <summary>Returns the result's first value, or the default if it is missing or of another type.</summary>
     public static async Task<T?> AskAsync<T>(
         this NpgsqlConnection connection,
         string sql,
@@ -63,7 +63,7 @@ internal static class Commands
         return rows;
     }
 
-    /// <summary>The ids that a query answers with.</summary>
+    /// <summary>Returns the IDs in the result's first column.</summary>
     public static async Task<Guid[]> ReadIdsAsync(this NpgsqlCommand command, CancellationToken cancellation) =>
         [.. await command.ReadAsync(row => row.GetGuid(0), cancellation)];
 }

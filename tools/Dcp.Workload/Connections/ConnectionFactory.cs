@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Dcp.Workload.Connections;
 
-/// <summary>Opens connections of a URI, whose hosts take turns or stand in for each other. Thread-safe.</summary>
+/// <summary>Opens connections to a URI's hosts, with round-robin balancing or failover. Thread-safe.</summary>
 internal sealed class ConnectionFactory : IAsyncDisposable
 {
     private readonly NpgsqlDataSource[] _sources;
@@ -12,7 +12,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     private readonly bool _prepare;
     private int _next = -1;
 
-    /// <param name="applicationName">Stands unless the URI names one; null for none.</param>
+    /// <param name="applicationName">Used unless the URI specifies one; null for none.</param>
     public ConnectionFactory(PostgresUri uri, string? applicationName, bool prepare)
     {
         _sources = [.. uri.Hosts.Select(host => Build(uri.Settings.ConnectionString, host, applicationName))];
@@ -32,14 +32,13 @@ internal sealed class ConnectionFactory : IAsyncDisposable
             }
             catch (NpgsqlException e) when (tried < _sources.Length && e is not PostgresException)
             {
-                // As with libpq: a host that cannot be reached is passed over, one that refuses has answered.
+                // As in libpq, an unreachable host is skipped, but an error from a server is final.
             }
         }
     }
 
-    /// <summary>Opens a first connection, to find out whether any can be.</summary>
-    /// <exception cref="WorkloadFailedException">The connection failed; the message has its address and the
-    /// reason.</exception>
+    /// <summary>Opens a first connection to check that the database is reachable.</summary>
+    /// <exception cref="WorkloadFailedException">Connecting failed. The message has the address and reason.</exception>
     public async Task<WorkloadConnection> ProbeAsync(PostgresUri uri, CancellationToken cancellation)
     {
         try
@@ -55,9 +54,9 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         }
     }
 
-    /// <summary>Does something on one connection, before or after a run.</summary>
-    /// <param name="workload">The one whose tables are needed, for the advice if one is missing; null for none.</param>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached, or refused something.</exception>
+    /// <summary>Runs an action on a single connection, before or after a run.</summary>
+    /// <param name="workload">The workload to mention in the hint about a missing table; null for none.</param>
+    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
     public static async Task<T> VisitAsync<T>(
         PostgresUri uri,
         string applicationName,
@@ -120,8 +119,8 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         builder.ConnectionStringBuilder.ApplicationName ??= applicationName;
         builder.EnableArrays();
 
-        // The types that workloads use are built into Npgsql; without this setting each worker would read the catalog
-        // of the pooler or of CockroachDB for nothing.
+        // Npgsql has the workloads' types built in. Without this setting, each worker would needlessly query the
+        // catalog.
         builder.ConfigureTypeLoading(loading => loading.EnableTypeLoading(false));
         builder.EnableTransportSecurity();
         return builder.Build();

@@ -3,34 +3,33 @@ using Npgsql;
 
 namespace Dcp.Workload.Connections;
 
-/// <summary>An error of the database or of the way to it, as a workload sees it.</summary>
+/// <summary>A database or network error seen by a workload.</summary>
 /// <param name="SqlState">The SQLSTATE, or <see cref="NoState"/> when the server sent none.</param>
-/// <param name="EndsSession">The server has closed the connection with these words.</param>
+/// <param name="EndsSession">True if the server closed the connection after this error.</param>
 internal sealed record DatabaseError(string SqlState, string Message, bool EndsSession = false)
 {
-    /// <summary>Stands for a connection that ended, or could not be made, without a word from the server.</summary>
+    /// <summary>Marks a connection that was lost or failed to open without an error from the server.</summary>
     public const string NoState = "-----";
 
     /// <summary>
-    /// The whole transaction may be run again: 40001 (CockroachDB's and PostgreSQL's serialization failure) and 40P01
-    /// (PostgreSQL's deadlock). Not 40003: whether that one was committed is not known.
+    /// True if the transaction can be retried: 40001 (serialization failure) or 40P01 (deadlock). After 40003 it
+    /// cannot, because it may have committed.
     /// </summary>
     public bool IsRetryable =>
         !EndsSession && SqlState is (PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected);
 
     /// <summary>
-    /// No run can succeed: a table or column is missing, a right is, the SQL is not understood (class 42), or a
-    /// prepared statement is not where it was left (26000).
+    /// True if the run cannot succeed: a missing table, column or privilege, a syntax error (all class 42), or a
+    /// missing prepared statement (26000).
     /// </summary>
     public bool IsFatal =>
         SqlState.StartsWith("42", StringComparison.Ordinal) || SqlState == PostgresErrorCodes.InvalidSqlStatementName;
 
-    /// <summary>For people: the message, and the SQLSTATE if there is one.</summary>
+    /// <summary>Formats the message, with the SQLSTATE if there is one.</summary>
     public string Describe() => SqlState == NoState ? Message : $"{Message} (SQLSTATE {SqlState})";
 
     /// <summary>
-    /// The exception comes from the database or the network, so it is a result of the run and not a bug in this
-    /// program.
+    /// True for database and network errors, which are results of the run rather than bugs.
     /// </summary>
     public static bool IsExpected(Exception exception) =>
         exception is NpgsqlException or SocketException or IOException or TimeoutException;

@@ -3,14 +3,14 @@ using Npgsql;
 namespace Dcp.Workload.Connections;
 
 /// <summary>Product and version of a server, as it reports them.</summary>
-/// <param name="Version">Product and number, for people: <c>PostgreSQL 15.18</c>, <c>CockroachDB v25.2.1</c>.</param>
+/// <param name="Version">Display name, such as <c>PostgreSQL 15.18</c> or <c>CockroachDB v25.2.1</c>.</param>
 internal sealed record ServerIdentity(Dialect Dialect, string Version)
 {
     public static async Task<ServerIdentity> AskAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         Parse(await connection.AskAsync<string>("SELECT version()", cancellation) ?? "");
 
     /// <summary>
-    /// Reads the answer to <c>SELECT version()</c>. Whatever is not CockroachDB is taken to speak PostgreSQL's SQL.
+    /// Parses the result of <c>SELECT version()</c>. Any server other than CockroachDB is treated as PostgreSQL.
     /// </summary>
     public static ServerIdentity Parse(string version)
     {

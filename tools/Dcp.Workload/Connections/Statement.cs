@@ -4,8 +4,8 @@ using NpgsqlTypes;
 namespace Dcp.Workload.Connections;
 
 /// <summary>
-/// A statement with its parameters, known once and executed often. Parameters are made by factories of typed ones, so
-/// that nothing is boxed and nothing has to be found by reflection in a native binary.
+/// A statement and its parameters, defined once and executed many times. Factories create typed parameters, which
+/// avoids boxing and the reflection that a native binary cannot use.
 /// </summary>
 internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] parameters)
 {
@@ -14,7 +14,7 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
     /// <summary>All columns are requested as text, so that they can be read without knowing their types.</summary>
     public bool HasTextResults { get; init; }
 
-    /// <summary>A text whose type the server infers from where it stands, as of a literal in quotes.</summary>
+    /// <summary>A text parameter whose type the server infers from context, as for a quoted literal.</summary>
     public static NpgsqlParameter Untyped() => new NpgsqlParameter<string?> { NpgsqlDbType = NpgsqlDbType.Unknown };
 
     public static NpgsqlParameter Long() => new NpgsqlParameter<long>();
@@ -34,7 +34,7 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
 
     public static NpgsqlParameter Guids() => new NpgsqlParameter<Guid[]>();
 
-    /// <summary>The same as a part of a batch.</summary>
+    /// <summary>Creates a command for use in a batch.</summary>
     public NpgsqlBatchCommand CreatePart()
     {
         NpgsqlBatchCommand part = new(Sql);

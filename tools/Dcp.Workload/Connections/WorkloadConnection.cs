@@ -28,8 +28,7 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
     }
 
     /// <summary>
-    /// Statements that are sent together before the answer to the first is read; parameters as above. The list itself
-    /// tells batches apart.
+    /// The batch that pipelines these statements, cached by the list's identity. The caller sets its parameters.
     /// </summary>
     public async ValueTask<NpgsqlBatch> BatchAsync(IReadOnlyList<Statement> statements, CancellationToken cancellation)
     {
@@ -47,7 +46,7 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
 
     public async ValueTask DisposeAsync()
     {
-        // Commands are not disposed one by one: their server side ends with the connection.
+        // Closing the connection also drops its prepared statements, so the commands need no disposal.
         _commands.Clear();
         _batches.Clear();
         await connection.DisposeAsync();
