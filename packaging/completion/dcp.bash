@@ -1,4 +1,4 @@
-# The program completes itself: it is asked what may stand at the cursor. Where it knows no word, files are offered.
+# Asks dcp for the completions at the cursor, and falls back to file names if there are none.
 _dcp() {
     local word=${COMP_WORDS[COMP_CWORD]} kind='^[a-z]'
     [[ $word != -* ]] || kind='^-'

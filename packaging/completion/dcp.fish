@@ -1,4 +1,4 @@
-# The program completes itself: it is asked what may stand at the cursor. Files are offered beside.
+# Asks dcp for the completions at the cursor. File names are offered as well.
 function __dcp_complete
     set -l line (commandline --cut-at-cursor | string collect)
     set -l kind '^[a-z]'
