@@ -60,14 +60,18 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         Assert.Equal(
             (
                 3,
-                $"dcp: the console at 127.0.0.1:{pooler.Port} refuses user {Users.Admin}: SASL authentication failed\n"
+                $"dcp: the console at 127.0.0.1:{pooler.Port} rejected user {Users.Admin}: SASL authentication failed\n"
             ),
             wrongPassword
         );
         Assert.Equal(3, nobody.Item1);
         Assert.Contains("Connection refused", nobody.Item2, StringComparison.Ordinal);
         Assert.Equal(3, noTls.Code);
-        Assert.Contains("the server has no TLS, and sslmode=require asks for it", noTls.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "the server does not support TLS, but sslmode=require requires it",
+            noTls.Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]

@@ -66,7 +66,10 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
     {
         var result = await DcpProcess.RunAsync(["top", "host=127.0.0.1 user=x"]);
 
-        Assert.Equal((2, "dcp: this is no terminal; --once prints one look\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (2, "dcp: stdout is not a terminal; use --once to print a snapshot\n"),
+            (result.ExitCode, result.Error)
+        );
     }
 
     private async Task<PoolerProcess> StartAsync()

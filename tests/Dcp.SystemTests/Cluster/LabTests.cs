@@ -180,9 +180,9 @@ public sealed class LabTests
     [Theory]
     [InlineData(1, "a lab name must be", "status", "--name", "no/name")]
     [InlineData(1, "there is no lab", "status", "--name", "never-made")]
-    [InlineData(2, "--nodes takes 2 or 3", "up", "--nodes", "7")]
-    [InlineData(2, "--vips takes 1 to 4", "up", "--vips", "5")]
-    [InlineData(2, "--minutes takes a number above 0", "soak", "--minutes", "0")]
+    [InlineData(2, "--nodes must be 2 or 3", "up", "--nodes", "7")]
+    [InlineData(2, "--vips must be between 1 and 4", "up", "--vips", "5")]
+    [InlineData(2, "--minutes must be greater than 0", "soak", "--minutes", "0")]
     [InlineData(1, "unknown fault 'flood'", "drill", "--faults", "flood")]
     public async Task Invalid_options_and_missing_labs_are_refused(int code, string message, params string[] arguments)
     {

@@ -168,7 +168,7 @@ public sealed class MembershipTests : IDisposable
 
         // A host that is missing is named at init, and a bundle's host that this one is not at join.
         var (_, init) = await InitAsync(lab, "10.77.0.100/24 eth0", "node ha3 = 10.77.0.9\nfence = none");
-        Assert.Contains("ha3 (10.77.0.9) does not answer a ping", init.Error, StringComparison.Ordinal);
+        Assert.Contains("ha3 (10.77.0.9) does not respond to ping", init.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("ha2 (", init.Error, StringComparison.Ordinal);
         var stranger = await lab.DcpInAsync("client", "cluster", "join", good);
         Assert.Equal(1, stranger.ExitCode);

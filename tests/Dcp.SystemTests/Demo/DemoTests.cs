@@ -136,7 +136,7 @@ public sealed class DemoTests
     }
 
     [Theory]
-    [InlineData(2, "has to be at least 1", "--connections", "0")]
+    [InlineData(2, "must be at least 1", "--connections", "0")]
     [InlineData(1, "a URI like postgresql://", "--database", "nonsense")]
     [InlineData(1, "--binary can only be used with --database cockroach", "--binary", "cockroach")]
     [InlineData(

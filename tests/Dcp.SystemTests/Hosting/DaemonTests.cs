@@ -83,7 +83,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     {
         var result = await RunAsync("serve", "-d", await WriteAsync(("pidfile", "")));
         Assert.Equal(1, result.ExitCode);
-        Assert.Contains("-d needs a pidfile", result.Error, StringComparison.Ordinal);
+        Assert.Contains("-d requires pidfile", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -56,7 +56,7 @@ public sealed class DebianPackageTests
         Assert.NotEqual(before, await host.RunAsync($"{MainProcess} dcp"));
         await host.RunAsync(HasStayed);
 
-        Assert.Contains("In the package dcp-tools", await host.RunAsync("dcp help"), StringComparison.Ordinal);
+        Assert.Contains("Requires the dcp-tools package", await host.RunAsync("dcp help"), StringComparison.Ordinal);
         await host.RunAsync($"dpkg --install {Tools}");
         Assert.DoesNotContain("dcp-tools", await host.RunAsync("dcp help"), StringComparison.Ordinal);
         Assert.Contains("flights:", await host.RunAsync("dcp workload list"), StringComparison.Ordinal);

@@ -277,7 +277,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var config = Shared();
         await using var pooler = await DcpProcess.StartByAsync(config, command => [.. command, "-R"]);
-        await pooler.WaitForLogAsync("no process to take over was found: started as usual");
+        await pooler.WaitForLogAsync("no running process to take over from, starting normally");
         await using var client = await pooler.ConnectAsync();
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }

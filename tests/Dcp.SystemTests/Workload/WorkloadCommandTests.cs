@@ -93,7 +93,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
         Assert.Equal(3, run.ExitCode);
         Assert.Matches(
-            "^dcp: not everything could be kept: No space left on device : '.*f1.csv'; No space left on device : '.*f1.txt'\n$",
+            "^dcp: could not save all results: No space left on device : '.*f1.csv'; No space left on device : '.*f1.txt'\n$",
             run.Error
         );
         Assert.Contains("__cycle__", run.Output, StringComparison.Ordinal);
@@ -209,11 +209,11 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
     [Theory]
     [InlineData(1, "unknown workload 'nope'; available: flights", "run", "nope", "--uri", "{uri}")]
-    [InlineData(1, "the URI has to begin with postgresql://", "run", "flights", "--uri", "localhost")]
+    [InlineData(1, "the URI must begin with postgresql://", "run", "flights", "--uri", "localhost")]
     [InlineData(1, "arguments are not valid JSON", "run", "flights", "--uri", "{uri}", "--args", "{no")]
     [InlineData(
         1,
-        "--args is neither a JSON object nor a file",
+        "--args is neither a JSON object nor a readable file",
         "run",
         "flights",
         "--uri",
@@ -244,7 +244,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [InlineData(1, "concurrency: must be between 1 and 100000", "run", "flights", "--uri", "{uri}", "-c", "0")]
     [InlineData(
         1,
-        "--ramp: 0 to 2592000 seconds are allowed, not -1",
+        "--ramp must be 0 to 2592000 seconds, not -1",
         "run",
         "flights",
         "--uri",
@@ -252,8 +252,8 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         "--ramp",
         "-1"
     )]
-    [InlineData(1, "directory '/proc/none' cannot be made", "run", "flights", "--uri", "{uri}", "--out", "/proc/none")]
-    [InlineData(1, "--steps: 'x' is not a number of connections", "run", "flights", "--uri", "{uri}", "--steps", "8,x")]
+    [InlineData(1, "cannot create directory '/proc/none'", "run", "flights", "--uri", "{uri}", "--out", "/proc/none")]
+    [InlineData(1, "--steps: 'x' is not a number; expected", "run", "flights", "--uri", "{uri}", "--steps", "8,x")]
     [InlineData(1, "requires --step-duration", "run", "flights", "--uri", "{uri}", "--steps", "8")]
     [InlineData(1, "port: 'x' is invalid", "run", "flights", "--uri", "{uri}", "-p", "x")]
     [InlineData(2, "--uri", "run", "flights")]

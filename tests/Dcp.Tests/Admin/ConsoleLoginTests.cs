@@ -24,7 +24,7 @@ public sealed class ConsoleLoginTests
         );
 
         Assert.Equal(
-            $"cannot reach the console at {socket}: there is no such socket; is dcp running?",
+            $"cannot reach the console at {socket}: the socket does not exist; is dcp running?",
             failure.Message
         );
     }

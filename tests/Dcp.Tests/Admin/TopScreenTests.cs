@@ -97,8 +97,8 @@ public sealed class TopScreenTests
         var screen = Text(new TopScreen(before, now, 2));
 
         Assert.Matches(@"\nSESSION STATE .*\napp/u +40 +30 +2 +1\n\n", screen);
-        Assert.Matches(@"\nCAUSED IN .*\napp/u +40 +30 +select f\(\)\n  calls \ufffdf\n$", screen);
-        Assert.DoesNotMatch("SESSION STATE|CAUSED IN", Text(new TopScreen(now, now, 2)));
+        Assert.Matches(@"\nSTATE CAUSES .*\napp/u +40 +30 +select f\(\)\n  calls \ufffdf\n$", screen);
+        Assert.DoesNotMatch("SESSION STATE|STATE CAUSES", Text(new TopScreen(now, now, 2)));
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class TopScreenTests
 
         Assert.Contains("\nnightly-job holds a lock\ncostly\n", screen, StringComparison.Ordinal);
         Assert.Matches(
-            @"\nHOLDS A SERVER .*\nnightly-job +7 +app/u +41 +idle in transaction +15s +update t\n$",
+            @"\nSERVER HELD BY .*\nnightly-job +7 +app/u +41 +idle in transaction +15s +update t\n$",
             screen
         );
     }
@@ -306,7 +306,7 @@ public sealed class TopScreenTests
     [Fact]
     public void The_first_line_says_since_when_dcp_has_not_answered() =>
         Assert.StartsWith(
-            "1.2  no answer since 12:00:00\n",
+            "1.2  no response since 12:00:00\n",
             Text(new TopScreen(null, Reading(("VERSION", "version", ["1.2"])), 0), isOld: true),
             StringComparison.Ordinal
         );

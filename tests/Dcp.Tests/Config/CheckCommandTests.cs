@@ -79,7 +79,7 @@ public sealed class CheckCommandTests
 
         Assert.Equal(0, code);
         Assert.Equal(
-            $"{path}:8: warning: 'dcp cluster init' would refuse this file: node a}}b: the name must be a host name (letters, digits, dots, hyphens)\n",
+            $"{path}:8: warning: 'dcp cluster init' would reject this file: node a}}b: the name must be a host name (letters, digits, dots, hyphens)\n",
             error
         );
     }

@@ -31,7 +31,7 @@ public sealed class ToolsProgramTests
 
         Assert.Equal(ExitCode.OutsideFailed, ToolsProgram.Run("workload", ["workload", "list"], errors));
         Assert.Equal(
-            "dcp: 'dcp workload' is in the package dcp-tools, which is not installed here\n",
+            "dcp: 'dcp workload' requires the dcp-tools package, which is not installed\n",
             errors.ToString()
         );
     }

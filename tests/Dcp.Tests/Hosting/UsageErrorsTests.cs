@@ -6,30 +6,30 @@ namespace Dcp.Tests.Hosting;
 public sealed class UsageErrorsTests
 {
     [Theory]
-    [InlineData("sevre dcp.ini", "dcp: dcp does not know 'sevre'; did you mean \"serve\"?\nSee 'dcp --help'.\n")]
+    [InlineData("sevre dcp.ini", "dcp: unrecognized argument 'sevre'; did you mean \"serve\"?\nSee 'dcp --help'.\n")]
     [InlineData(
         "demo --conections 5",
-        "dcp: dcp demo does not know '--conections'; did you mean \"--connections\"?\nSee 'dcp demo --help'.\n"
+        "dcp: unrecognized argument '--conections'; did you mean \"--connections\"?\nSee 'dcp demo --help'.\n"
     )]
-    [InlineData("demo --connections abc", "dcp: --connections: 'abc' is no whole number\nSee 'dcp demo --help'.\n")]
-    [InlineData("demo --connections 0", "dcp: --connections has to be at least 1\nSee 'dcp demo --help'.\n")]
+    [InlineData("demo --connections abc", "dcp: --connections: 'abc' is not a valid integer\nSee 'dcp demo --help'.\n")]
+    [InlineData("demo --connections 0", "dcp: --connections must be at least 1\nSee 'dcp demo --help'.\n")]
     [InlineData("workload run flights", "dcp: Option '--uri' is required\nSee 'dcp workload run --help'.\n")]
     [InlineData(
         "workload run flights --uri x --rate fast",
-        "dcp: --rate: 'fast' is no number\nSee 'dcp workload run --help'.\n"
+        "dcp: --rate: 'fast' is not a valid number\nSee 'dcp workload run --help'.\n"
     )]
     [InlineData(
         "cluster maintenance maybe",
-        "dcp: 'maybe' is not allowed; one of on, off is\nSee 'dcp cluster maintenance --help'.\n"
+        "dcp: invalid value 'maybe'; expected one of: on, off\nSee 'dcp cluster maintenance --help'.\n"
     )]
     [InlineData(
         "serve --verbos dcp.ini",
-        "dcp: dcp serve does not know '--verbos'; did you mean \"--verbose\"?\nSee 'dcp serve --help'.\n"
+        "dcp: unrecognized argument '--verbos'; did you mean \"--verbose\"?\nSee 'dcp serve --help'.\n"
     )]
-    [InlineData("check -x", "dcp: dcp check does not know '-x'\nSee 'dcp check --help'.\n")]
+    [InlineData("check -x", "dcp: unrecognized argument '-x'\nSee 'dcp check --help'.\n")]
     [InlineData(
         "serve",
-        "dcp: name a configuration file or a database's URL, or set DATABASE_URL\nSee 'dcp serve --help'.\n"
+        "dcp: specify a configuration file or a database URL, or set DATABASE_URL\nSee 'dcp serve --help'.\n"
     )]
     public void Says_what_is_wrong_and_where_to_read_on(string line, string expected) =>
         Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '))));

@@ -29,7 +29,7 @@ public sealed class ReportCommandTests : IDisposable
         File.WriteAllText(Path.Combine(_directory, "torn.run.json"), "{\"schema\":1,");
 
         Assert.Equal(1, Run(_directory));
-        Assert.StartsWith($"dcp: left out: {_directory}/torn.run.json", _error.ToString(), StringComparison.Ordinal);
+        Assert.StartsWith($"dcp: skipped: {_directory}/torn.run.json", _error.ToString(), StringComparison.Ordinal);
         Assert.Contains(
             "<b>Skipped:</b>",
             File.ReadAllText(Path.Combine(_directory, "report.html")),

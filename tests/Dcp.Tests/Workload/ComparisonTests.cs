@@ -232,7 +232,7 @@ public sealed class ComparisonTests
             { "rounds: must be between 1 and 1000", c => c with { Rounds = 0 } },
             { "iterations or duration", c => c with { Iterations = null } },
             {
-                "b: the URI's parameter 'x' is not known",
+                "b: unknown URI parameter 'x'",
                 c => c with { Targets = "a=postgresql://h,b=postgresql://h?x=1" }
             },
             { "a: name: invalid run name '../x.a.r3'", c => c with { Name = "../x" } },

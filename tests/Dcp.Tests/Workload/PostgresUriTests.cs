@@ -132,17 +132,17 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u:secret@h:0/d", "port '0' is not a number from 1 to 65535")]
     [InlineData("postgresql://u:secret@h:x/d", "port 'x' is not a number from 1 to 65535")]
     [InlineData("postgresql://u:secret@h/d?sslmode=maybe", "sslmode 'maybe' is not disable, allow")]
-    [InlineData("postgresql://u:secret@h/d?sslmode=require&sslrootcert=system", "sslmode 'require' does not go with")]
+    [InlineData("postgresql://u:secret@h/d?sslmode=require&sslrootcert=system", "sslmode 'require' conflicts with")]
     [InlineData("postgresql://u:secret@h/d?channel_binding=1", "channel_binding '1' is not disable, prefer or require")]
-    [InlineData("postgresql://u:secret@h/d?ssl=1", "parameter 'ssl' is not known; these are: host, port")]
-    [InlineData("postgresql://u:secret@h1,h2,h3/d?port=1,2", "names 2 ports for 3 hosts")]
-    [InlineData("postgresql://u:secret@h1,/d", "names a host without a name")]
+    [InlineData("postgresql://u:secret@h/d?ssl=1", "unknown URI parameter 'ssl'; supported parameters: host, port")]
+    [InlineData("postgresql://u:secret@h1,h2,h3/d?port=1,2", "has 2 ports for 3 hosts")]
+    [InlineData("postgresql://u:secret@h1,/d", "has an empty host name")]
     [InlineData(
         "postgresql://u:secret@h1,h2/d?load_balance_hosts=yes",
         "load_balance_hosts 'yes' is not disable or random"
     )]
-    [InlineData("postgresql://u:secret%zz@h/d", "a '%' that two hexadecimal digits do not follow")]
-    [InlineData("postgresql://u:secret@[::1/d", "lacks its ']'")]
+    [InlineData("postgresql://u:secret%zz@h/d", "'%' in the URI must be followed by two hexadecimal digits")]
+    [InlineData("postgresql://u:secret@[::1/d", "missing ']'")]
     public void Errors_do_not_show_the_password(string uri, string complaint)
     {
         var refused = Assert.Throws<WorkloadInputException>(() => PostgresUri.Parse(uri));

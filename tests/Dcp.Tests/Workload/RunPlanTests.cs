@@ -89,7 +89,7 @@ public sealed class RunPlanTests
             { "steps: requires --step-duration", c => c with { Steps = [8], Duration = 1, Iterations = 1 } },
             { "name: invalid run name '../x'", c => c with { Name = "../x" } },
             { "unknown workload 'x'", c => c with { Workload = "x" } },
-            { "the URI has to begin with postgresql://", c => c with { Console = "localhost" } },
+            { "the URI must begin with postgresql://", c => c with { Console = "localhost" } },
         };
 
     [Theory]

@@ -100,7 +100,7 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
 
         Assert.Equal(4, broken.ExitCode);
         Assert.Contains(
-            $"WRONG: every event that was added is in events_text or in events_text_archive: not so for 1 of 40: {id}",
+            $"WRONG: every event that was added is in events_text or in events_text_archive: violated by 1 of 40: {id}",
             broken.Error,
             StringComparison.Ordinal
         );
