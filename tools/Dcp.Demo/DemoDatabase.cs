@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Database;
 
 namespace Dcp.Demo;
@@ -14,7 +13,7 @@ internal static class DemoDatabase
     public const string Postgres = "postgres";
 
     /// <param name="tell">Receives a message if PostgreSQL must be downloaded first.</param>
-    /// <exception cref="WorkloadInputException">The name or the URI is invalid.</exception>
+    /// <exception cref="BadInputException">The name or the URI is invalid.</exception>
     /// <exception cref="DatabaseUnavailableException">No database is available, or it does not start.</exception>
     public static async Task<IWorkloadDatabase> StartAsync(
         DemoOptions options,
@@ -23,14 +22,12 @@ internal static class DemoDatabase
     )
     {
         if (options.Binary is not null && options.Database != Cockroach)
-            throw new WorkloadInputException(
-                $"--binary can only be used with --database {Cockroach}"
-            );
+            throw new BadInputException($"--binary can only be used with --database {Cockroach}");
         if (options.Database is { } text and not Cockroach and not Postgres)
         {
             return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "postgresql" or "postgres"
                 ? new ExternalDatabase(uri)
-                : throw new WorkloadInputException(
+                : throw new BadInputException(
                     $"--database must be {Postgres}, {Cockroach}, or a URI like postgresql://user:password@host:5432/db"
                 );
         }

@@ -25,7 +25,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     public static bool IsRunName(string name) => RunNames().IsMatch(name);
 
     /// <summary>Validates the options before a database is started.</summary>
-    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
+    /// <exception cref="BadInputException">An option is invalid.</exception>
     public static void Check(DemoOptions options)
     {
         foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.Clients(options)])
@@ -33,8 +33,8 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     }
 
     /// <returns>All runs, in the order in which they ran.</returns>
-    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
-    /// <exception cref="WorkloadFailedException">The database or a worker failed.</exception>
+    /// <exception cref="BadInputException">An option is invalid.</exception>
+    /// <exception cref="OutsideFailedException">The database or a worker failed.</exception>
     /// <exception cref="DatabaseUnavailableException">There is no database.</exception>
     public async Task<IReadOnlyList<RunResult>> RunAsync(CancellationToken cancellation)
     {
@@ -138,7 +138,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                         await RunOneAsync(title, work, database, turn.IsManaged, part.IsFresh, cancellation)
                     );
                 }
-                catch (WorkloadFailedException e) when (turn.Levels.Count > 0)
+                catch (OutsideFailedException e) when (turn.Levels.Count > 0)
                 {
                     turn.Failure = $"{connections} connections: {e.Message}";
                 }

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload.Output;
 using Dcp.Workload.Report;
 using Dcp.Workload.Results;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Dcp.Terminal;
-using Dcp.Workload.Connections;
 using Dcp.Workload.Database;
 using Dcp.Workload.Running.Workers;
 using Npgsql;

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Report;
 using Dcp.Workload.Results;
 
@@ -15,12 +14,12 @@ internal sealed class OutputDirectory
 
     private OutputDirectory(string path) => _path = path;
 
-    /// <exception cref="WorkloadInputException">The path is a file, or contains unrelated files.</exception>
-    /// <exception cref="WorkloadFailedException">The directory is not writable.</exception>
+    /// <exception cref="BadInputException">The path is a file, or contains unrelated files.</exception>
+    /// <exception cref="OutsideFailedException">The directory is not writable.</exception>
     public static OutputDirectory Check(string path)
     {
         if (File.Exists(path))
-            throw new WorkloadInputException($"--out {path}: exists and is not a directory");
+            throw new BadInputException($"--out {path}: exists and is not a directory");
         var foreign = Directory.Exists(path)
             ? Directory
                 .EnumerateFileSystemEntries(path)
@@ -28,7 +27,7 @@ internal sealed class OutputDirectory
                 .FirstOrDefault(name => !ReportDirectory.FileNames.Contains(name) && !IsRun(name!))
             : null;
         if (foreign is not null)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"--out {path}: '{foreign}' was not created by the demo; use a new or empty directory"
             );
         RequireWritable(path);
@@ -36,7 +35,7 @@ internal sealed class OutputDirectory
     }
 
     /// <summary>Writes the results and the report, and returns the report's path.</summary>
-    /// <exception cref="WorkloadFailedException">The directory cannot be written.</exception>
+    /// <exception cref="OutsideFailedException">The directory cannot be written.</exception>
     public string Write(params IReadOnlyList<RunResult> results)
     {
         try
@@ -97,7 +96,7 @@ internal sealed class OutputDirectory
         }
     }
 
-    private static WorkloadFailedException Failed(string path, Exception e) =>
+    private static OutsideFailedException Failed(string path, Exception e) =>
         new(
             $"--out {path} cannot be written: {e switch { UnauthorizedAccessException => "permission denied", DirectoryNotFoundException or FileNotFoundException => "cannot create the directory", _ => e.Message }}",
             e

@@ -1,5 +1,3 @@
-using Dcp.Net;
-
 namespace Dcp.Simulation;
 
 /// <summary>A connection that a <see cref="MemoryReactor"/> calls when it has pending work.</summary>

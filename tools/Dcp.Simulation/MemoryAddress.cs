@@ -1,5 +1,4 @@
 using System.Net;
-using Dcp.Net;
 
 namespace Dcp.Simulation;
 

@@ -1,5 +1,3 @@
-using Dcp.Net;
-
 namespace Dcp.Simulation;
 
 /// <summary>The thread of a reactor, if it has one. Sleeps until woken or until the next timer.</summary>

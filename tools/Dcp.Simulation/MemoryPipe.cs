@@ -1,5 +1,4 @@
 using System.Buffers;
-using Dcp.Net;
 
 namespace Dcp.Simulation;
 

@@ -1,5 +1,3 @@
-using Dcp.Net;
-
 namespace Dcp.Simulation;
 
 /// <summary>The settings of a <see cref="MemoryTransport"/>.</summary>

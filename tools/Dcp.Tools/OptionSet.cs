@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 
 namespace Dcp.Tools;
 

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 
 namespace Dcp.Tools;
 

@@ -10,5 +10,11 @@ namespace Dcp.Tools;
 internal static class ToolCommands
 {
     internal static Command[] Create() =>
-        [BenchCommand.Create(), DemoCommand.Create(), LabCommand.Create(), ReportCommand.Create(), WorkloadCommand.Create()];
+        [
+            BenchCommand.Create(),
+            DemoCommand.Create(),
+            LabCommand.Create(),
+            ReportCommand.Create(),
+            WorkloadCommand.Create(),
+        ];
 }

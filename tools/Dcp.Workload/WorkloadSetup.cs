@@ -11,8 +11,8 @@ internal sealed class WorkloadSetup(TimeProvider time)
 
     /// <summary>Reloads the data at the same size.</summary>
     /// <param name="runArguments">The run's arguments, some of which may apply to the data.</param>
-    /// <exception cref="WorkloadInputException">The workload's data has not been loaded.</exception>
-    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="BadInputException">The workload's data has not been loaded.</exception>
+    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
     public async Task RunAgainAsync(
         string workloadName,
         string uri,
@@ -34,7 +34,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
                 cancellation
             );
             arguments = data?.InitArguments
-                ?? throw new WorkloadInputException(
+                ?? throw new BadInputException(
                     $"there is no data to reload{WorkloadRegistry.HintForMissingTable(workloadName)}"
                 );
         }
@@ -45,10 +45,10 @@ internal sealed class WorkloadSetup(TimeProvider time)
     /// <param name="arguments">The <see cref="IWorkload.InitArguments"/> that differ from their defaults.</param>
     /// <param name="progress">Receives a message for each step.</param>
     /// <returns>Duration of the initialization.</returns>
-    /// <exception cref="WorkloadInputException">
+    /// <exception cref="BadInputException">
     /// The workload, URI or an argument is invalid, or unrelated tables have the same names.
     /// </exception>
-    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
     public async Task<TimeSpan> RunAsync(
         string workloadName,
         string uri,

@@ -7,10 +7,10 @@ namespace Dcp.Workload;
 /// <summary>Checks a workload's data for consistency.</summary>
 internal static class WorkloadVerification
 {
-    /// <exception cref="WorkloadInputException">
+    /// <exception cref="BadInputException">
     /// The workload or URI is invalid, or there is nothing to check.
     /// </exception>
-    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
     public static Task<IReadOnlyList<WorkloadCheck>> RunAsync(
         string workloadName,
         string uri,

@@ -12,7 +12,7 @@ internal static class ConsoleLogin
 
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="WorkloadFailedException">The console cannot be reached, or refuses the login.</exception>
+    /// <exception cref="OutsideFailedException">The console cannot be reached, or refuses the login.</exception>
     internal static async Task<SimpleQueryClient> ConnectAsync(
         SimpleQuerySettings settings,
         CancellationToken cancellation
@@ -26,7 +26,7 @@ internal static class ConsoleLogin
         }
         catch (LoginRefusedException e) when (settings.Password is null)
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"the console at {settings.Shown} requires a password for user {settings.User}: {WaysToGive}",
                 e
             );
@@ -34,25 +34,25 @@ internal static class ConsoleLogin
         catch (SocketException e)
             when (e.SocketErrorCode == SocketError.AddressNotAvailable && settings.EndPoint is UnixDomainSocketEndPoint)
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"cannot reach the console at {settings.Shown}: the socket does not exist; is dcp running?",
                 e
             );
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
-            throw new WorkloadFailedException($"cannot reach the console at {settings.Shown}: {e.Message}", e);
+            throw new OutsideFailedException($"cannot reach the console at {settings.Shown}: {e.Message}", e);
         }
         catch (ServerErrorException e)
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"the console at {settings.Shown} rejected user {settings.User}: {e.Message}{Hint(settings)}",
                 e
             );
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"the console at {settings.Shown} did not respond within {s_connectLimit.TotalSeconds:0} s",
                 e
             );

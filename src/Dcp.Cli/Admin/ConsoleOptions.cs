@@ -38,7 +38,7 @@ internal sealed class ConsoleOptions(string applicationName)
         };
 
     /// <summary>The console, and the remaining words of the command line.</summary>
-    /// <exception cref="WorkloadInputException">The console's address is invalid or missing.</exception>
+    /// <exception cref="BadInputException">The console's address is invalid or missing.</exception>
     /// <exception cref="InvalidDataException">The file has errors.</exception>
     internal (SimpleQuerySettings Console, string[] Words) Read(ParseResult parsed)
     {
@@ -54,7 +54,7 @@ internal sealed class ConsoleOptions(string applicationName)
         if (!isNamed && variables.IsInContainer)
             return (WithPassword(Of(ConfigSource.Find(null, variables)!, user), warnings), words);
         if (!isNamed)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
                     + "or --config FILE"
             );
@@ -86,7 +86,7 @@ internal sealed class ConsoleOptions(string applicationName)
             return PostgresUri.ParseConsole(text).Settings;
         var pairs = PairReader.Read(text, out var wrong);
         if (wrong is not null)
-            throw new WorkloadInputException($"invalid connection string: {wrong}");
+            throw new BadInputException($"invalid connection string: {wrong}");
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
@@ -140,7 +140,7 @@ internal sealed class ConsoleOptions(string applicationName)
     private static string OwnAddress(IReadOnlyList<string> listen) =>
         listen switch
         {
-            [] => throw new WorkloadInputException(
+            [] => throw new BadInputException(
                 "cannot reach the console: the configuration sets neither unix_socket_dir nor listen_addr"
             ),
             ["*" or "0.0.0.0", ..] => "127.0.0.1",

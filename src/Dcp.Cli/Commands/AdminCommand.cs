@@ -69,7 +69,7 @@ internal static class AdminCommand
     )
     {
         if (call.Words.Length == 0)
-            throw new WorkloadInputException("no command specified; SHOW HELP lists the commands");
+            throw new BadInputException("no command specified; SHOW HELP lists the commands");
         var text = CommandWords.Join(call.Words);
         using var client = await ConsoleLogin.ConnectAsync(call.Console, interruption.Token);
         try
@@ -88,7 +88,7 @@ internal static class AdminCommand
         }
         catch (IOException e)
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"lost the connection to the console at {call.Console.Shown} before it responded: {e.Message}",
                 e
             );

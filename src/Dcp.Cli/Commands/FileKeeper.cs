@@ -1,4 +1,3 @@
-
 using Dcp.Terminal;
 
 namespace Dcp.Cli.Commands;
@@ -32,10 +31,10 @@ internal sealed class FileKeeper
         }
     }
 
-    /// <exception cref="WorkloadFailedException">A file could not be written.</exception>
+    /// <exception cref="OutsideFailedException">A file could not be written.</exception>
     internal void Complain()
     {
         if (HasFailed)
-            throw new WorkloadFailedException($"could not save all results: {string.Join("; ", _failures)}");
+            throw new OutsideFailedException($"could not save all results: {string.Join("; ", _failures)}");
     }
 }

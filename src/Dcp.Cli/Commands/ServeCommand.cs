@@ -18,10 +18,7 @@ internal static class ServeCommand
 {
     internal const string Name = "serve";
 
-    private static readonly Option<bool> s_quiet = new("--quiet", "-q")
-    {
-        Description = "Do not log to stderr.",
-    };
+    private static readonly Option<bool> s_quiet = new("--quiet", "-q") { Description = "Do not log to stderr." };
     private static readonly Option<bool> s_verbose = new("--verbose", "-v") { Description = "Log more detail." };
 
     private static readonly Option<bool> s_reboot = new("--reboot", "-R")
@@ -214,9 +211,7 @@ internal static class ServeCommand
         }
 
         if (settings is { LogFile.Length: 0, Syslog: false })
-            await Console.Error.WriteLineAsync(
-                "dcp: neither logfile nor syslog is set, so log messages will be lost"
-            );
+            await Console.Error.WriteLineAsync("dcp: neither logfile nor syslog is set, so log messages will be lost");
         List<string> command = [.. OwnCommand.SameName, "serve", "--quiet"];
         if (source.File is not null)
             command.Insert(command.Count - 1, source.File);

@@ -24,10 +24,7 @@ internal static class SuperviseCommand
 
     internal static Command Create()
     {
-        Command command = new(
-            Name,
-            "Run the pooler and restart it if it crashes. New clients wait during the restart."
-        )
+        Command command = new(Name, "Run the pooler and restart it if it crashes. New clients wait during the restart.")
         {
             s_file,
         };

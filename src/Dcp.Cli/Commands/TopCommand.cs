@@ -42,10 +42,10 @@ internal static class TopCommand
                 var output = parsed.InvocationConfiguration.Output;
                 var (settings, rest) = console.Read(parsed);
                 if (rest.Length > 0)
-                    throw new WorkloadInputException($"unexpected argument '{rest[0]}'");
+                    throw new BadInputException($"unexpected argument '{rest[0]}'");
                 var isOnce = parsed.GetValue(once);
                 if (!isOnce && Console.IsOutputRedirected)
-                    throw new WorkloadInputException("stdout is not a terminal; use --once to print a snapshot");
+                    throw new BadInputException("stdout is not a terminal; use --once to print a snapshot");
                 using TopReader reader = new(settings, TimeProvider.System);
                 TopProgram program = new(reader, TimeSpan.FromSeconds(parsed.GetValue(interval)), TimeProvider.System);
                 try
@@ -58,7 +58,7 @@ internal static class TopCommand
                 }
                 catch (IOException e)
                 {
-                    throw new WorkloadFailedException($"lost the connection to {settings.Shown}: {e.Message}", e);
+                    throw new OutsideFailedException($"lost the connection to {settings.Shown}: {e.Message}", e);
                 }
 
                 return ExitCode.Done;

@@ -56,9 +56,9 @@ internal static class Verb
     private static int? CodeOf(Exception error, int wrongInput) =>
         error switch
         {
-            WorkloadInputException => wrongInput,
+            BadInputException => wrongInput,
             ClusterInputException or InvalidDataException or ServerErrorException => ExitCode.BadInput,
-            WorkloadFailedException or ClusterException or UnauthorizedAccessException => ExitCode.OutsideFailed,
+            OutsideFailedException or ClusterException or UnauthorizedAccessException => ExitCode.OutsideFailed,
             DbException or SocketException or IOException or TimeoutException => ExitCode.OutsideFailed,
             _ => null,
         };

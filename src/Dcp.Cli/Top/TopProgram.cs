@@ -97,7 +97,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
                 _readings.RemoveAt(0);
             _problem = null;
         }
-        catch (Exception e) when (e is IOException or WorkloadFailedException)
+        catch (Exception e) when (e is IOException or OutsideFailedException)
         {
             _readings.RemoveRange(0, _readings.Count - 1);
             _problem = e.Message;

@@ -38,7 +38,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
     private readonly HashSet<string> _unknown = [];
     private SimpleQueryClient? _client;
 
-    /// <exception cref="WorkloadFailedException">The console cannot be reached, or refuses the
+    /// <exception cref="OutsideFailedException">The console cannot be reached, or refuses the
     /// login.</exception>
     /// <exception cref="IOException">The connection was lost.</exception>
     internal async Task<TopReading> ReadAsync(CancellationToken cancellation)

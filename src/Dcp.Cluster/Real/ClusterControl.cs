@@ -118,8 +118,7 @@ internal static class ClusterControl
         view.Nodes.FirstOrDefault(node => node.Name == host) switch
         {
             null => $"unknown node '{host}'; available: {string.Join(", ", view.Nodes.Select(node => node.Name))}",
-            _ when view.Maintenance =>
-                "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
+            _ when view.Maintenance => "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
             { Online: false } => $"{host} is not online",
             { IsStandby: true } => $"{host} is in standby and cannot run resources",
             _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.Active) =>

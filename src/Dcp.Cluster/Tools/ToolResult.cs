@@ -10,8 +10,7 @@ internal sealed record ToolResult(int Code, string Output, string Error)
     internal bool Ok => Code == 0;
 
     /// <summary>The last line that it wrote to stderr, or to stdout, or else its exit code.</summary>
-    internal string Complaint =>
-        Code == TimedOut ? "timed out" : Last(Error) ?? Last(Output) ?? $"exit code {Code}";
+    internal string Complaint => Code == TimedOut ? "timed out" : Last(Error) ?? Last(Output) ?? $"exit code {Code}";
 
     private static string? Last(string text) =>
         text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();

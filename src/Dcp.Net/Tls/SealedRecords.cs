@@ -59,8 +59,7 @@ internal sealed class SealedRecords : TlsRecords
     /// </summary>
     internal static SealedRecords Of(TlsState state)
     {
-        var suite = RecordSuite.Find(state.Suite)
-            ?? throw new NotSupportedException($"{state.Suite} is not supported");
+        var suite = RecordSuite.Find(state.Suite) ?? throw new NotSupportedException($"{state.Suite} is not supported");
         SealedRecords records = new(
             state.IsServer,
             new RecordKey(suite, state.ReadingSecret, seals: false, state.Opened),

@@ -244,11 +244,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     )]
     internal partial void TargetLeaving(string who, string state, string reason, int connections);
 
-    [LoggerMessage(
-        EventId = 46,
-        Level = LogLevel.Information,
-        Message = "{Who} has joined the cluster's node list"
-    )]
+    [LoggerMessage(EventId = 46, Level = LogLevel.Information, Message = "{Who} has joined the cluster's node list")]
     internal partial void NodeJoined(string who);
 
     [LoggerMessage(

@@ -21,12 +21,7 @@ internal static class StateRefusal
         (StateEffects.Temporary, "temporary table", "a temporary table", "a regular table"),
         (StateEffects.Locks, "advisory lock", "a session-level advisory lock", "pg_advisory_xact_lock"),
         (StateEffects.Cursors, "cursor with hold", "a cursor WITH HOLD", "a cursor WITHOUT HOLD in a transaction"),
-        (
-            StateEffects.Keeps,
-            "function",
-            "a function that changes the session permanently",
-            "a direct connection"
-        ),
+        (StateEffects.Keeps, "function", "a function that changes the session permanently", "a direct connection"),
     ];
 
     internal static ErrorFields Of(StateEffects leaves)

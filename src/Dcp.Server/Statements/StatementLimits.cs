@@ -14,6 +14,5 @@ internal static class StatementLimits
 
     internal static readonly string TooLong = $"prepared statement is longer than {Longest >> 20} MB";
 
-    internal static readonly string TooMuch =
-        $"this client's prepared statements exceed {MostMemory >> 20} MB";
+    internal static readonly string TooMuch = $"this client's prepared statements exceed {MostMemory >> 20} MB";
 }

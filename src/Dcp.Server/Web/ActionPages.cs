@@ -21,11 +21,7 @@ internal sealed class ActionPages(IPoolerControl control)
     {
         if (!identity.IsOperator)
         {
-            await Reply.MessageAsync(
-                context,
-                StatusCodes.Status403Forbidden,
-                "this action requires the operator role"
-            );
+            await Reply.MessageAsync(context, StatusCodes.Status403Forbidden, "this action requires the operator role");
             return;
         }
 

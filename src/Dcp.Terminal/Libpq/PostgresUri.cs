@@ -39,7 +39,7 @@ internal sealed class PostgresUri
     /// <summary>Parameters that are accepted but have no effect.</summary>
     public IReadOnlyList<string> Ignored { get; }
 
-    /// <exception cref="WorkloadInputException">The URI is invalid. The message omits the password.</exception>
+    /// <exception cref="BadInputException">The URI is invalid. The message omits the password.</exception>
     public static PostgresUri Parse(string uri) => Parse(uri, new PostgresUriSettings());
 
     /// <summary>Parses the URI of an admin console, with the console's default database and port.</summary>
@@ -50,7 +50,7 @@ internal sealed class PostgresUri
     private static PostgresUri Parse(string uri, PostgresUriSettings settings)
     {
         var scheme = Schemes.FirstOrDefault(s => uri.StartsWith(s, StringComparison.OrdinalIgnoreCase))
-            ?? throw new WorkloadInputException(
+            ?? throw new BadInputException(
                 "the URI must begin with postgresql://, as in postgresql://user:password@host:5432/database"
             );
         var (location, query) = CutAt(uri[scheme.Length..], '?');
@@ -104,7 +104,7 @@ internal sealed class PostgresUri
 
         var end = text.IndexOf(']', StringComparison.Ordinal);
         if (end < 0)
-            throw new WorkloadInputException($"missing ']' in the URI's host '{text}'");
+            throw new BadInputException($"missing ']' in the URI's host '{text}'");
         var rest = text[(end + 1)..];
         return (text[1..end], rest.StartsWith(':') ? rest[1..] : null);
     }
@@ -117,7 +117,7 @@ internal sealed class PostgresUri
             var isEscape =
                 i + 2 < text.Length && char.IsAsciiHexDigit(text[i + 1]) && char.IsAsciiHexDigit(text[i + 2]);
             if (text[i] == '%' && !isEscape)
-                throw new WorkloadInputException("'%' in the URI must be followed by two hexadecimal digits");
+                throw new BadInputException("'%' in the URI must be followed by two hexadecimal digits");
         }
 
         return Uri.UnescapeDataString(text);

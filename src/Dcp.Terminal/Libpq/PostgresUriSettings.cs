@@ -88,7 +88,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     public IReadOnlyList<(string Host, int Port)> Hosts =>
         [.. _hosts.Select((host, i) => (host, _ports[_ports.Length == 1 ? 0 : i]))];
 
-    /// <exception cref="WorkloadInputException">The parameter is unknown or its value is invalid.</exception>
+    /// <exception cref="BadInputException">The parameter is unknown or its value is invalid.</exception>
     public void Set(string name, string value)
     {
         switch (name)
@@ -134,7 +134,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
             case var other when SetTls(other, value):
                 break;
             default:
-                throw new WorkloadInputException($"unknown URI parameter '{name}'; supported parameters: {Known}");
+                throw new BadInputException($"unknown URI parameter '{name}'; supported parameters: {Known}");
         }
     }
 
@@ -185,17 +185,17 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     }
 
     /// <summary>The settings for the first host.</summary>
-    /// <exception cref="WorkloadInputException">The hosts, ports or TLS parameters are inconsistent.</exception>
+    /// <exception cref="BadInputException">The hosts, ports or TLS parameters are inconsistent.</exception>
     public NpgsqlConnectionStringBuilder Build()
     {
         if (_ports.Length != 1 && _ports.Length != _hosts.Length)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"the URI has {_ports.Length} ports for {_hosts.Length} hosts; specify one port, or one per host"
             );
         if (_hosts.Any(host => host.Length == 0))
-            throw new WorkloadInputException("the URI has an empty host name");
+            throw new BadInputException("the URI has an empty host name");
         if (_trustsSystem && _sslMode is not (null or "verify-full"))
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"the URI's sslmode '{_sslMode}' conflicts with sslrootcert=system, which requires verify-full"
             );
         if (_trustsSystem)
@@ -213,7 +213,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
             ? number
             : throw Wrong(name, value, $"a number from {minimum} to {maximum}");
 
-    private static WorkloadInputException Wrong(string name, string value, string allowed) =>
+    private static BadInputException Wrong(string name, string value, string allowed) =>
         new($"the URI's {name} '{value}' is not {allowed}");
 
     private static SslMode ReadSslMode(string value) =>

@@ -27,9 +27,7 @@ public sealed class NodeListTests(PostgresFixture postgres)
 
         var joined = cluster.Join();
         await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
-        await pooler.WaitForLogAsync(
-            $"{database}/{joined.Address}:{cluster.Port} has joined the cluster's node list"
-        );
+        await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has joined the cluster's node list");
         await Progress.UntilAsync(() => cluster.Nodes.All(node => node.Connections >= 4));
 
         await joined.StopAsync();

@@ -26,10 +26,7 @@ public sealed class SecureClusterTests(SecureSite site) : IClassFixture<SecureSi
         "nofile",
         "no usable TLS client certificate for user \"nofile\": client.nofile.crt: No such file or directory"
     )]
-    [InlineData(
-        "expired",
-        "no usable TLS client certificate for user \"expired\": client.expired.crt: expired at "
-    )]
+    [InlineData("expired", "no usable TLS client certificate for user \"expired\": client.expired.crt: expired at ")]
     [InlineData("openkey", "client.openkey.key: the private key has mode 0644, which is too permissive")]
     [InlineData("closedkey", "client.closedkey.key: cannot be read: Permission denied")]
     [InlineData("foreign", "the database rejected the TLS certificate of user \"foreign\": unknown ca")]

@@ -1,6 +1,5 @@
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Filling;
 
 namespace Dcp.SystemTests.Workload;
@@ -85,7 +84,7 @@ public sealed class FillTests(PostgresFixture postgres)
             "create table first (id int); create table wishes (id int primary key check (id between 1 and 5))"
         );
 
-        var error = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
             FillAsync(FlightsFixture.UriOf(postgres.Port, database, Users.Admin), rows, value.Length > 0 ? [value] : [])
         );
 

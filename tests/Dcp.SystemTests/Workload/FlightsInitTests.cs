@@ -70,7 +70,7 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("create table planes (tail text); insert into planes values ('D-ABCD')");
 
-        var refused = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
             FlightsFixture.InitAsync(FlightsFixture.UriOf(postgres.Port, database), 100)
         );
 

@@ -1,6 +1,5 @@
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Running;
 
 namespace Dcp.SystemTests.Workload;
@@ -47,7 +46,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     public async Task An_error_says_how_many_connections_could_be_opened()
     {
         await LimitAsync(Allowed);
-        var failed = await Assert.ThrowsAsync<WorkloadFailedException>(() =>
+        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 Options with
                 {

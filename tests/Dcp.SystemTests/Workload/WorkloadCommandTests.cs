@@ -109,7 +109,10 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
         Assert.Equal(
             (1, true),
-            (run.ExitCode, run.Error.StartsWith($"dcp: {file}: arguments are not valid JSON: ", StringComparison.Ordinal))
+            (
+                run.ExitCode,
+                run.Error.StartsWith($"dcp: {file}: arguments are not valid JSON: ", StringComparison.Ordinal)
+            )
         );
     }
 
@@ -242,16 +245,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         "x"
     )]
     [InlineData(1, "concurrency: must be between 1 and 100000", "run", "flights", "--uri", "{uri}", "-c", "0")]
-    [InlineData(
-        1,
-        "--ramp must be 0 to 2592000 seconds, not -1",
-        "run",
-        "flights",
-        "--uri",
-        "{uri}",
-        "--ramp",
-        "-1"
-    )]
+    [InlineData(1, "--ramp must be 0 to 2592000 seconds, not -1", "run", "flights", "--uri", "{uri}", "--ramp", "-1")]
     [InlineData(1, "cannot create directory '/proc/none'", "run", "flights", "--uri", "{uri}", "--out", "/proc/none")]
     [InlineData(1, "--steps: 'x' is not a number; expected", "run", "flights", "--uri", "{uri}", "--steps", "8,x")]
     [InlineData(1, "requires --step-duration", "run", "flights", "--uri", "{uri}", "--steps", "8")]

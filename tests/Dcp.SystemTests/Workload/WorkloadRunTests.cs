@@ -1,6 +1,5 @@
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
 using Dcp.Workload.Statistics;
@@ -247,7 +246,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task A_missing_table_is_reported_before_the_run_begins()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var failed = await Assert.ThrowsAsync<WorkloadFailedException>(() =>
+        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
             RunAsync(Options with { Uri = FlightsFixture.UriOf(postgres.Port, database), Iterations = 1 })
         );
 
@@ -303,7 +302,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             );
             said = result.Partial;
         }
-        catch (WorkloadFailedException e)
+        catch (OutsideFailedException e)
         {
             // Where nothing was done at all before that, there is no result.
             said = e.Message;

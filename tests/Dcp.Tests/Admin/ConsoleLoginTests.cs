@@ -1,7 +1,6 @@
 using Dcp.Cli.Admin;
 using Dcp.Client;
 using Dcp.Terminal;
-using Dcp.Workload;
 
 namespace Dcp.Tests.Admin;
 
@@ -19,7 +18,7 @@ public sealed class ConsoleLoginTests
             "test"
         );
 
-        var failure = await Assert.ThrowsAsync<WorkloadFailedException>(() =>
+        var failure = await Assert.ThrowsAsync<OutsideFailedException>(() =>
             ConsoleLogin.ConnectAsync(settings, TestContext.Current.CancellationToken)
         );
 

@@ -75,7 +75,11 @@ public sealed class ClusterConfigTests
     {
         Assert.Contains("node ha1 has no fence device", Problems(WithoutFencing), StringComparison.Ordinal);
         Assert.Empty(Read(WithoutFencing + "\nfence = none").Config!.Fencing);
-        Assert.Contains("contradicts", Problems(Valid + "\nfence = none"), StringComparison.Ordinal);
+        Assert.Contains(
+            "fence = none cannot be combined with other fence lines",
+            Problems(Valid + "\nfence = none"),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -98,7 +102,10 @@ public sealed class ClusterConfigTests
     [InlineData("qnetd = ha1", "qnetd ha1 is a cluster node")]
     [InlineData("qnetd = 10.0.0.9 ssl", "qnetd must be the address of a corosync-qnetd host")]
     [InlineData("node ha3 = 10.0.0.3\nfence ha3 = fence_ipmilan ip=1\nqnetd = 10.0.0.9", "an even number of nodes")]
-    [InlineData("fence = watchdog\nqnetd = 10.0.0.9", "cannot be combined with fence devices; the devices are sufficient")]
+    [InlineData(
+        "fence = watchdog\nqnetd = 10.0.0.9",
+        "cannot be combined with fence devices; the devices are sufficient"
+    )]
     public void A_quorum_device_is_outside_and_for_halves(string lines, string message) =>
         Assert.Contains(message, Problems($"{Valid}\n{lines}"), StringComparison.Ordinal);
 
@@ -119,7 +126,11 @@ public sealed class ClusterConfigTests
     [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.1", "10.0.0.1 belongs to another node")]
     [InlineData("node ha2 = 10.0.0.2", "node ha1 = 10.0.0.2", "node ha1 is listed twice")]
     [InlineData("node ha2 = 10.0.0.2", "node ha2 = somewhere", "'somewhere' is not an IP address")]
-    [InlineData("node ha2 = 10.0.0.2", "node ha2 = 10.0.0.2 10.9.0.2", "all nodes must have the same number of addresses")]
+    [InlineData(
+        "node ha2 = 10.0.0.2",
+        "node ha2 = 10.0.0.2 10.9.0.2",
+        "all nodes must have the same number of addresses"
+    )]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.7.250/24", "not every node has an address in this subnet")]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.1/24", "is the address of a node")]
     [InlineData("vip = 10.0.0.250/24", "vip = none", "vip = none cannot be combined with other vip lines")]
@@ -145,7 +156,7 @@ public sealed class ClusterConfigTests
 
         Assert.Null(config);
         Assert.Contains(
-            "double quotes",
+            "double-quote names",
             Assert.Single(problems, problem => problem.Severity == ProblemSeverity.Error).Text,
             StringComparison.Ordinal
         );

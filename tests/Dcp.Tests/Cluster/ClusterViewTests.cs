@@ -60,7 +60,7 @@ public sealed class ClusterViewTests
     [InlineData("ha2", "", "", null)]
     [InlineData("ha1", "", "", "ha1 is not online")]
     [InlineData("ha3", "", "", "unknown node 'ha3'; available: ha1, ha2")]
-    [InlineData("ha2", "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", "in maintenance mode")]
+    [InlineData("ha2", "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", "the cluster is in maintenance mode")]
     [InlineData("ha2", "id=\"2\" online", "id=\"2\" standby=\"true\" online", "ha2 is in standby")]
     [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp is not running on ha2")]
     public void An_address_is_sent_only_where_it_can_be(string to, string was, string becomes, string? why)

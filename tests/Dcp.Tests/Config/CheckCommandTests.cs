@@ -110,7 +110,11 @@ public sealed class CheckCommandTests
 
         Assert.Equal((1, $"{path}: 3 errors, 0 warnings\n"), (code, output));
         Assert.Contains($"{users}:2: error: user \"b\" has no password", error, StringComparison.Ordinal);
-        Assert.Contains($"{path}:8: error: unix_socket_dir: directory /nonexistent does not exist", error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{path}:8: error: unix_socket_dir: directory /nonexistent does not exist",
+            error,
+            StringComparison.Ordinal
+        );
         Assert.Contains($"{path}:9: error: cannot listen on 192.0.2.77:6432", error, StringComparison.Ordinal);
     }
 

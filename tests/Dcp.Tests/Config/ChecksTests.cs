@@ -103,7 +103,10 @@ public sealed class ChecksTests
         );
 
     [Theory]
-    [InlineData("a = host=x", "t.ini:4: warning: database \"a\" cannot be used: auth_type = any requires user= in the entry")]
+    [InlineData(
+        "a = host=x",
+        "t.ini:4: warning: database \"a\" cannot be used: auth_type = any requires user= in the entry"
+    )]
     [InlineData(
         "a = host=x user=u auth_dbname=pgbouncer",
         "t.ini:4: warning: database \"a\": auth_dbname refers to the admin console, which cannot look up users"

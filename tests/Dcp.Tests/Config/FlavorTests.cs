@@ -48,7 +48,10 @@ public sealed class FlavorTests
     )]
     [InlineData("by_application=report", "expected a comma-separated list of application:entry")]
     [InlineData("by_application=report:b", "routes \"report\" to \"b\", which is not in [databases]")]
-    [InlineData("server_lifetime_jitter=101%", "invalid value \"101%\" for server_lifetime_jitter; expected 0% to 100%")]
+    [InlineData(
+        "server_lifetime_jitter=101%",
+        "invalid value \"101%\" for server_lifetime_jitter; expected 0% to 100%"
+    )]
     public void Other_words_are_refused(string words, string problem) =>
         Assert.Contains(
             problem,

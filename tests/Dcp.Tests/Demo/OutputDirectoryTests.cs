@@ -1,7 +1,6 @@
 using Dcp.Demo;
 using Dcp.Terminal;
 using Dcp.Tests.Report;
-using Dcp.Workload;
 using Dcp.Workload.Report;
 
 namespace Dcp.Tests.Demo;
@@ -54,7 +53,7 @@ public sealed class OutputDirectoryTests : IDisposable
         Directory.CreateDirectory(Out);
         File.WriteAllText(Path.Combine(Out, "thesis.doc"), "precious");
 
-        var error = Assert.Throws<WorkloadInputException>(() => OutputDirectory.Check(Out));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
 
         Assert.Contains("'thesis.doc' was not created by the demo", error.Message, StringComparison.Ordinal);
         Assert.Equal("precious", File.ReadAllText(Path.Combine(Out, "thesis.doc")));
@@ -66,13 +65,13 @@ public sealed class OutputDirectoryTests : IDisposable
         Directory.CreateDirectory(Out);
         File.WriteAllText(Path.Combine(Out, "nightly.run.json"), "{}");
 
-        Assert.Throws<WorkloadInputException>(() => OutputDirectory.Check(Out));
+        Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
     }
 
     [Fact]
     public void A_place_where_nothing_can_be_written_is_an_error_before_the_demo_begins()
     {
-        var error = Assert.Throws<WorkloadFailedException>(() => OutputDirectory.Check("/proc/demo"));
+        var error = Assert.Throws<OutsideFailedException>(() => OutputDirectory.Check("/proc/demo"));
 
         Assert.Equal("--out /proc/demo cannot be written: cannot create the directory", error.Message);
     }
@@ -82,7 +81,7 @@ public sealed class OutputDirectoryTests : IDisposable
     {
         File.WriteAllText(Out, "");
 
-        var error = Assert.Throws<WorkloadInputException>(() => OutputDirectory.Check(Out));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
 
         Assert.Contains("exists and is not a directory", error.Message, StringComparison.Ordinal);
     }

@@ -30,13 +30,13 @@ public sealed class ToolsProgramTests
         using StringWriter errors = new();
 
         Assert.Equal(ExitCode.OutsideFailed, ToolsProgram.Run("workload", ["workload", "list"], errors));
-        Assert.Equal(
-            "dcp: 'dcp workload' requires the dcp-tools package, which is not installed\n",
-            errors.ToString()
-        );
+        Assert.Equal("dcp: 'dcp workload' requires the dcp-tools package, which is not installed\n", errors.ToString());
     }
 
     [Fact]
     public void Every_command_of_the_tools_has_a_placeholder() =>
-        Assert.Equal(ToolCommands.Create().Select(verb => verb.Name), ToolsProgram.Placeholders().Select(verb => verb.Name));
+        Assert.Equal(
+            ToolCommands.Create().Select(verb => verb.Name),
+            ToolsProgram.Placeholders().Select(verb => verb.Name)
+        );
 }

@@ -42,6 +42,8 @@ public sealed class UsageErrorsTests
     public void A_command_line_without_a_verb_shows_the_help(string line, bool expected) =>
         Assert.Equal(
             expected,
-            UsageErrors.AskForHelp(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
+            UsageErrors.AskForHelp(
+                DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            )
         );
 }

@@ -33,7 +33,8 @@ public sealed class HelpTopicTests
     [Theory]
     [InlineData("help", "serve")]
     [InlineData("serve", "pool-size")]
-    public void Commands_are_no_topic(params string[] args) => Assert.Empty(HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), args));
+    public void Commands_are_no_topic(params string[] args) =>
+        Assert.Empty(HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), args));
 
     [Fact]
     public void Unknown_words_lead_to_the_list_of_pages() =>
@@ -77,5 +78,9 @@ public sealed class HelpTopicTests
     }
 
     private static string Help(string topic) =>
-        PageText.Of(HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), ["help", .. topic.Split(' ')]), 80, isStyled: false);
+        PageText.Of(
+            HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), ["help", .. topic.Split(' ')]),
+            80,
+            isStyled: false
+        );
 }

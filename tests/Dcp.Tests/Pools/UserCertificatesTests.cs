@@ -72,7 +72,7 @@ public sealed class UserCertificatesTests : IDisposable
         Write("app", Certificates.Client);
 
         Assert.Equal(
-            [$"{_files.PathOf("client.app.crt")}: is not valid before 2020-01-01 00:00:00Z"],
+            [$"{_files.PathOf("client.app.crt")}: not valid before 2020-01-01 00:00:00Z"],
             _certificates.Load("app", s_now.AddYears(-7)).Problems
         );
     }
@@ -107,7 +107,7 @@ public sealed class UserCertificatesTests : IDisposable
         Assert.Equal(isTaken, loaded.Value is not null);
         if (!isTaken)
             Assert.Contains(
-                $"the private key has mode 0{Convert.ToString(mode, 8)}; ",
+                $"the private key has mode 0{Convert.ToString(mode, 8)}, which is too permissive; ",
                 Assert.Single(loaded.Problems),
                 StringComparison.Ordinal
             );

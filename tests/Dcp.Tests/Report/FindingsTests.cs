@@ -129,7 +129,11 @@ public sealed class FindingsTests
                 + "(4,096: division by zero, SQLSTATE 22012).",
             all[0]
         );
-        Assert.Contains("are not compared, because too many operations failed", string.Join(' ', all), StringComparison.Ordinal);
+        Assert.Contains(
+            "are not compared, because too many operations failed",
+            string.Join(' ', all),
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain(" less", string.Join(' ', all), StringComparison.Ordinal);
     }
 

@@ -19,7 +19,11 @@ public sealed class ReportDirectoryTests : IDisposable
         var path = ReportBuilder.Write(_directory);
 
         Assert.Equal(Path.Combine(_directory, "report.html"), path);
-        Assert.Contains("512 connections, without a pooler and through dcp", File.ReadAllText(path), StringComparison.Ordinal);
+        Assert.Contains(
+            "512 connections, without a pooler and through dcp",
+            File.ReadAllText(path),
+            StringComparison.Ordinal
+        );
         Assert.Equal(
             ["a.run.json", "b.run.json", .. ReportDirectory.FileNames.Order(StringComparer.Ordinal)],
             Directory.GetFiles(_directory).Select(Path.GetFileName).Order(StringComparer.Ordinal)

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 

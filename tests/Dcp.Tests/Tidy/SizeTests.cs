@@ -18,7 +18,7 @@ public sealed class SizeTests
     private static readonly Dictionary<string, int> s_longTypes = new()
     {
         ["Dcp.Server.Targets.TargetSet"] = 670,
-        ["Dcp.Server.Session.ClientRelay"] = 634,
+        ["Dcp.Server.Session.ClientRelay"] = 605,
         ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
         ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,
     };
@@ -27,7 +27,6 @@ public sealed class SizeTests
     {
         ["Dcp.Cli.Commands.ServeCommand.RunAsync"] = 84,
         ["Dcp.Server.Config.Table.CheckKeys.For"] = 92,
-        ["Dcp.Server.Session.ClientRelay.Run"] = 73,
         ["Dcp.SystemTests.Balance.ImportTests.A_primary_and_its_standbys_by_Patroni"] = 99,
         [
             "Dcp.SystemTests.Balance.SlowStartTests.A_server_that_came_back_gets_little_at_first_and_its_share_in_the_end"

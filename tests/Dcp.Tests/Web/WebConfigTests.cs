@@ -24,9 +24,7 @@ public sealed class WebConfigTests
         );
         Assert.Equal("two words", web.Users[1].Secret!.Text);
         Assert.Contains(problems, problem =>
-            problem
-                .ToString()
-                .Contains("the password of user ben is stored in plain text", StringComparison.Ordinal)
+            problem.ToString().Contains("the password of user ben is stored in plain text", StringComparison.Ordinal)
         );
         Assert.DoesNotContain(problems, problem => problem.ToString().Contains("two words", StringComparison.Ordinal));
     }
@@ -57,10 +55,7 @@ public sealed class WebConfigTests
         "listen = 127.0.0.1:8404\nuser a = viewer x\nuser a = viewer y\n",
         "user a is already defined at t.ini:7"
     )]
-    [InlineData(
-        "listen = 127.0.0.1:8404\nuser a = viewer SCRAM-SHA-256$4096:bad\n",
-        "malformed SCRAM-SHA-256 secret"
-    )]
+    [InlineData("listen = 127.0.0.1:8404\nuser a = viewer SCRAM-SHA-256$4096:bad\n", "malformed SCRAM-SHA-256 secret")]
     [InlineData("listen = 127.0.0.1:8404\ntoken a = viewer short\n", "of at least 16 characters")]
     [InlineData("listen = 127.0.0.1:8404\ntoken a = viewer SHA-256$0123456789\n", "64 hexadecimal digits")]
     [InlineData(

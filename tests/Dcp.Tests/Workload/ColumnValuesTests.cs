@@ -1,6 +1,5 @@
 using System.Globalization;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Filling;
 
 namespace Dcp.Tests.Workload;
@@ -20,7 +19,7 @@ public sealed class ColumnValuesTests
             "0001-01-02",
             dates.Make(DateTime.Parse("2025-12-31", CultureInfo.InvariantCulture).Ticks / TimeSpan.TicksPerDay)
         );
-        Assert.Throws<WorkloadInputException>(() => dates.Make(1_000_000));
+        Assert.Throws<BadInputException>(() => dates.Make(1_000_000));
     }
 
     private static ColumnValues Unique(string type, ValueBounds bounds) =>

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
@@ -45,7 +44,7 @@ public sealed class ComparisonTests
     public void Invalid_lists_of_targets_are_refused(string complaint, string given) =>
         Assert.StartsWith(
             complaint,
-            Assert.Throws<WorkloadInputException>(() => ComparisonTarget.Split("targets", [given])).Message,
+            Assert.Throws<BadInputException>(() => ComparisonTarget.Split("targets", [given])).Message,
             StringComparison.Ordinal
         );
 
@@ -58,7 +57,7 @@ public sealed class ComparisonTests
             [null, "postgresql://c"],
             ComparisonTarget.Combine(targets, [("b", "postgresql://c")]).Select(t => t.ConsoleUri)
         );
-        Assert.Throws<WorkloadInputException>(() => ComparisonTarget.Combine(targets, [("c", "postgresql://c")]));
+        Assert.Throws<BadInputException>(() => ComparisonTarget.Combine(targets, [("c", "postgresql://c")]));
     }
 
     [Fact]
@@ -231,10 +230,7 @@ public sealed class ComparisonTests
             { "targets: expected 2 to 20", c => c with { Targets = "a=postgresql://h" } },
             { "rounds: must be between 1 and 1000", c => c with { Rounds = 0 } },
             { "iterations or duration", c => c with { Iterations = null } },
-            {
-                "b: unknown URI parameter 'x'",
-                c => c with { Targets = "a=postgresql://h,b=postgresql://h?x=1" }
-            },
+            { "b: unknown URI parameter 'x'", c => c with { Targets = "a=postgresql://h,b=postgresql://h?x=1" } },
             { "a: name: invalid run name '../x.a.r3'", c => c with { Name = "../x" } },
         };
 
@@ -246,7 +242,7 @@ public sealed class ComparisonTests
     )
     {
         var c = change(new RunsAndTargets());
-        var refused = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadComparison(TimeProvider.System).RunAsync(
                 Options with
                 {

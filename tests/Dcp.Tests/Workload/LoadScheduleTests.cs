@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Running;
 
 namespace Dcp.Tests.Workload;
@@ -43,7 +42,7 @@ public sealed class LoadScheduleTests : IDisposable
 
         Assert.StartsWith(
             _file + complaint,
-            Assert.Throws<WorkloadInputException>(() => LoadSchedule.Read(_file)).Message,
+            Assert.Throws<BadInputException>(() => LoadSchedule.Read(_file)).Message,
             StringComparison.Ordinal
         );
     }

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text;
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Running.Metrics;
 using Dcp.Workload.Statistics;
 
@@ -83,7 +82,7 @@ public sealed class MetricsEndpointTests
     [InlineData(":80")]
     [InlineData("a/b:80")]
     public void Other_places_are_refused(string place) =>
-        Assert.Throws<WorkloadInputException>(() => MetricsEndpoint.Listen(place));
+        Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(place));
 
     [Fact]
     public void A_port_that_is_taken_is_refused()
@@ -94,7 +93,7 @@ public sealed class MetricsEndpointTests
         var place = ((IPEndPoint)taken.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
         Assert.Contains(
             "cannot listen on",
-            Assert.Throws<WorkloadInputException>(() => MetricsEndpoint.Listen(place)).Message,
+            Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(place)).Message,
             StringComparison.Ordinal
         );
     }

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using CsCheck;
 using Dcp.Terminal;
-using Dcp.Workload.Connections;
 using Npgsql;
 
 namespace Dcp.Tests.Workload;

@@ -1,6 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
-using Dcp.Workload.Connections;
 using Npgsql;
 
 namespace Dcp.Tests.Workload;
@@ -145,7 +143,7 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u:secret@[::1/d", "missing ']'")]
     public void Errors_do_not_show_the_password(string uri, string complaint)
     {
-        var refused = Assert.Throws<WorkloadInputException>(() => PostgresUri.Parse(uri));
+        var refused = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));
 
         Assert.Contains(complaint, refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
 
@@ -97,7 +96,7 @@ public sealed class RunPlanTests
     public void Invalid_options_are_refused(string complaint, Func<RunOptionsChange, RunOptionsChange> change)
     {
         var c = change(new RunOptionsChange());
-        var refused = Assert.Throws<WorkloadInputException>(() =>
+        var refused = Assert.Throws<BadInputException>(() =>
             RunPlan.Check(
                 Options with
                 {

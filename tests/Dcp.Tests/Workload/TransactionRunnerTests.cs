@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
@@ -124,7 +123,7 @@ public sealed class TransactionRunnerTests
     [InlineData("26000", "--no-prepare")]
     public async Task An_error_that_all_clients_will_meet_ends_the_run(string sqlState, string hint)
     {
-        var failed = await Assert.ThrowsAsync<WorkloadFailedException>(() => RunAsync(sqlState, failures: 1));
+        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() => RunAsync(sqlState, failures: 1));
 
         Assert.StartsWith("pay: no ", failed.Message, StringComparison.Ordinal);
         Assert.Contains(hint, failed.Message, StringComparison.Ordinal);

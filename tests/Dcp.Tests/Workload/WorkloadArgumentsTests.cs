@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Workloads;
 
 namespace Dcp.Tests.Workload;
@@ -50,7 +49,7 @@ public sealed class WorkloadArgumentsTests
     [InlineData("[]", "arguments must be a JSON object, such as {\"delay\": 100}")]
     public void Invalid_values_are_refused_with_the_allowed_ones(string json, string complaint)
     {
-        var refused = Assert.Throws<WorkloadInputException>(() =>
+        var refused = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Check(Known, WorkloadArguments.ReadJson(json))
         );
 
@@ -65,7 +64,7 @@ public sealed class WorkloadArgumentsTests
             WorkloadArgument.Text("aid", null, "which account"),
             WorkloadArgument.Text("name", "none", "a name"),
         ];
-        var refused = Assert.Throws<WorkloadInputException>(() =>
+        var refused = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Check(known, new Dictionary<string, string>())
         );
 
@@ -82,7 +81,7 @@ public sealed class WorkloadArgumentsTests
     [InlineData("delay=1")]
     public void Text_that_is_not_JSON_is_refused(string text)
     {
-        var refused = Assert.Throws<WorkloadInputException>(() => WorkloadArguments.ReadJson(text));
+        var refused = Assert.Throws<BadInputException>(() => WorkloadArguments.ReadJson(text));
 
         Assert.StartsWith("arguments are not valid JSON: ", refused.Message, StringComparison.Ordinal);
     }
@@ -90,13 +89,9 @@ public sealed class WorkloadArgumentsTests
     [Fact]
     public void A_workload_that_is_not_there_is_refused_with_those_that_are()
     {
-        var refused = Assert.Throws<WorkloadInputException>(() => WorkloadRegistry.Find("fligths"));
+        var refused = Assert.Throws<BadInputException>(() => WorkloadRegistry.Find("fligths"));
 
-        Assert.StartsWith(
-            "unknown workload 'fligths'; available: flights",
-            refused.Message,
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("unknown workload 'fligths'; available: flights", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

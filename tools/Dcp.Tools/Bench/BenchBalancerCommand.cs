@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Dcp.Bench;
 using Dcp.Bench.Balancer;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Spectre.Console;
 
 namespace Dcp.Tools.Bench;

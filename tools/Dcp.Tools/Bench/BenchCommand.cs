@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Dcp.Bench;
 using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Spectre.Console;
 
 namespace Dcp.Tools.Bench;
@@ -44,11 +43,7 @@ internal static class BenchCommand
         series.Any(one => one.Error is not null) ? ExitCode.OutsideFailed : ExitCode.Done;
 
     internal static Option<string?> PgBouncerOption() =>
-        new("--pgbouncer")
-        {
-            Description = "PgBouncer binary to use instead of the installed one.",
-            HelpName = "PATH",
-        };
+        new("--pgbouncer") { Description = "PgBouncer binary to use instead of the installed one.", HelpName = "PATH" };
 
     private static void AddRuns(BenchVerb<BenchOptions> verb)
     {
@@ -111,12 +106,7 @@ internal static class BenchCommand
             },
             (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] }
         );
-        verb.Word("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) =>
-            o with
-            {
-                Auth = v,
-            }
-        );
+        verb.Word("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) => o with { Auth = v });
         verb.Flag("--latency", "Report percentiles by logging each transaction.", o => o with { Latency = true });
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Dcp.Bench;
 using Dcp.Bench.Cores;
 using Dcp.Cli;
-using Dcp.Cli.Commands;
 
 namespace Dcp.Tools.Bench;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Dcp.Bench;
 using Dcp.Bench.Growth;
 using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Spectre.Console;
 
 namespace Dcp.Tools.Bench;

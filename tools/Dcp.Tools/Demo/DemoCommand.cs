@@ -3,8 +3,6 @@ using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Demo;
 using Dcp.Terminal;
-using Dcp.Workload;
-using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Spectre.Console;
 
@@ -70,7 +68,7 @@ internal static class DemoCommand
         var report = directory.Write(runs);
         await Console.Out.WriteLineAsync($"Results and report: {report}");
         var complaint = runs.Select(run => run.Partial ?? Complaint(run)).FirstOrDefault(one => one is not null);
-        return complaint is null ? ExitCode.Done : throw new WorkloadFailedException(complaint);
+        return complaint is null ? ExitCode.Done : throw new OutsideFailedException(complaint);
     }
 
     /// <summary>

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Demo;
 using Dcp.Terminal;
 using Dcp.Tools.Workload;
@@ -11,13 +9,8 @@ namespace Dcp.Tools.Demo;
 /// <summary>Options for the size of the demo, with defaults for the full and the quick version.</summary>
 internal sealed class DemoSizeOptions
 {
-    private readonly Option<bool> _quick = new("--quick")
-    {
-        Description = "Use fewer clients and shorter runs.",
-    };
-    private readonly Option<int?> _connections = Count("--connections", "Client connections", s =>
-        s.Connections
-    );
+    private readonly Option<bool> _quick = new("--quick") { Description = "Use fewer clients and shorter runs." };
+    private readonly Option<int?> _connections = Count("--connections", "Client connections", s => s.Connections);
     private readonly Option<int?> _pool = new("--pool-size")
     {
         Description = "Server connections in dcp's pool [default: 4 per core].",
@@ -51,7 +44,7 @@ internal sealed class DemoSizeOptions
             command.Options.Add(option);
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is invalid.</exception>
+    /// <exception cref="BadInputException">A value is invalid.</exception>
     internal DemoOptions Read(ParseResult parsed, string output)
     {
         var size = parsed.GetValue(_quick) ? DemoSize.Quick : DemoSize.Full;

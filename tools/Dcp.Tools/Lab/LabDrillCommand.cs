@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Lab;
 using Dcp.Lab.Drill;
 

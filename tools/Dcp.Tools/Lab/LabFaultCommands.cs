@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Lab;
 
 namespace Dcp.Tools.Lab;

@@ -1,7 +1,5 @@
-using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
@@ -29,7 +27,7 @@ internal sealed class CompareOutput(bool json, string? directory, int rounds) : 
             _files.Try(RunResultFile.PathFor(directory, result.RunName), path => RunResultFile.Write(path, result));
     }
 
-    /// <exception cref="WorkloadFailedException">A file could not be written. All others were.</exception>
+    /// <exception cref="OutsideFailedException">A file could not be written. All others were.</exception>
     public void Finish(ComparisonResult result)
     {
         Console.Out.Write(

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Terminal;
 using Dcp.Workload.Running;
 using Dcp.Workload.Running.Comparing;
@@ -40,7 +38,7 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
         );
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is invalid.</exception>
+    /// <exception cref="BadInputException">A value is invalid.</exception>
     internal ComparisonOptions Read(
         ParseResult parsed,
         WorkloadLoadOptions load,

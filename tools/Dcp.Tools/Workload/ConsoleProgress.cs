@@ -1,6 +1,3 @@
-using Dcp.Cli;
-using Dcp.Cli.Commands;
-
 namespace Dcp.Tools.Workload;
 
 /// <summary>Prints each progress message on its own line, immediately and in order.</summary>

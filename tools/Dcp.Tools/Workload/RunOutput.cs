@@ -1,7 +1,5 @@
-using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
@@ -34,7 +32,7 @@ internal sealed class RunOutput(bool json, bool quiet, string? save, string? out
     }
 
     /// <summary>Prints and stores the result.</summary>
-    /// <exception cref="WorkloadFailedException">A file could not be written. All others were.</exception>
+    /// <exception cref="OutsideFailedException">A file could not be written. All others were.</exception>
     public void Finish(RunResult result)
     {
         var summary = RunText.Format(result);

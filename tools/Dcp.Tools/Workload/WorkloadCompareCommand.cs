@@ -2,7 +2,6 @@ using System.CommandLine;
 using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Running.Comparing;
 
 namespace Dcp.Tools.Workload;
@@ -81,6 +80,6 @@ internal static class WorkloadCompareCommand
         output.Finish(result);
         if (interruption.Happened)
             return interruption.ExitCode;
-        return result.Partial is null ? ExitCode.Done : throw new WorkloadFailedException(result.Partial);
+        return result.Partial is null ? ExitCode.Done : throw new OutsideFailedException(result.Partial);
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload.Output;
 using Dcp.Workload.Workloads;
 
 namespace Dcp.Tools.Workload;

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Terminal;
 using Dcp.Workload.Running;
 using Dcp.Workload.Running.Metrics;
@@ -18,8 +16,7 @@ internal sealed class WorkloadLoadOptions
     };
     private readonly Option<string> _port = new("--port", "-p")
     {
-        Description =
-            "Serve Prometheus metrics at http://127.0.0.1:PORT/metrics, or on ADDRESS:PORT [default: off].",
+        Description = "Serve Prometheus metrics at http://127.0.0.1:PORT/metrics, or on ADDRESS:PORT [default: off].",
         HelpName = "port",
     };
 
@@ -51,12 +48,7 @@ internal sealed class WorkloadLoadOptions
                 Steps = WorkloadOptions.Steps(v),
             }
         );
-        Seconds("--step-duration", "Seconds per step, excluding warm-up.", (o, v) =>
-            o with
-            {
-                Duration = v,
-            }
-        );
+        Seconds("--step-duration", "Seconds per step, excluding warm-up.", (o, v) => o with { Duration = v });
         Text(
             "--schedule",
             "file",
@@ -83,7 +75,7 @@ internal sealed class WorkloadLoadOptions
         return await run(metrics);
     }
 
-    /// <exception cref="Workload.WorkloadInputException">A value is invalid, or the arguments are not JSON.</exception>
+    /// <exception cref="BadInputException">A value is invalid, or the arguments are not JSON.</exception>
     internal RunOptions Read(ParseResult parsed, string uri) =>
         _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_name), Uri = uri });
 
@@ -139,10 +131,11 @@ internal sealed class WorkloadLoadOptions
                 Prepare = false,
             }
         );
-        Number<int>(
-            "--seed",
-            "Random seed. Runs with the same seed do the same work [default: random].",
-            (o, v) => o with { Seed = v }
+        Number<int>("--seed", "Random seed. Runs with the same seed do the same work [default: random].", (o, v) =>
+            o with
+            {
+                Seed = v,
+            }
         );
         Text("--title", "text", "Heading for this run in reports.", (o, v) => o with { Title = v });
     }

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Dcp.Cli;
-using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Workloads;
 
 namespace Dcp.Tools.Workload;
@@ -21,17 +18,17 @@ internal static class WorkloadOptions
             Required = true,
         };
 
-    /// <exception cref="WorkloadInputException">The value is not a valid time.</exception>
+    /// <exception cref="BadInputException">The value is not a valid time.</exception>
     internal static TimeSpan? Seconds(string option, double? given) =>
         given switch
         {
             null => null,
             >= 0 and <= LongestSeconds => TimeSpan.FromSeconds(given.Value),
-            _ => throw new WorkloadInputException($"{option} must be 0 to {LongestSeconds} seconds, not {given}"),
+            _ => throw new BadInputException($"{option} must be 0 to {LongestSeconds} seconds, not {given}"),
         };
 
     /// <summary>Reads <c>--steps</c>: comma-separated numbers.</summary>
-    /// <exception cref="WorkloadInputException">The text is not such a list.</exception>
+    /// <exception cref="BadInputException">The text is not such a list.</exception>
     internal static IReadOnlyList<int> Steps(string? given) =>
         given is null
             ? []
@@ -42,14 +39,14 @@ internal static class WorkloadOptions
                     .Select(text =>
                         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var step)
                             ? step
-                            : throw new WorkloadInputException(
+                            : throw new BadInputException(
                                 $"--steps: '{text}' is not a number; expected a list such as 64,128,256"
                             )
                     ),
             ];
 
     /// <summary>Creates the directory for results in advance.</summary>
-    /// <exception cref="WorkloadInputException">The directory cannot be created.</exception>
+    /// <exception cref="BadInputException">The directory cannot be created.</exception>
     internal static string? Directory(string? given)
     {
         try
@@ -58,12 +55,12 @@ internal static class WorkloadOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new WorkloadInputException($"cannot create directory '{given}': {e.Message}", e);
+            throw new BadInputException($"cannot create directory '{given}': {e.Message}", e);
         }
     }
 
     /// <summary>Reads <c>--args</c>: a JSON object, or the name of a file with one.</summary>
-    /// <exception cref="WorkloadInputException">The value is neither of these.</exception>
+    /// <exception cref="BadInputException">The value is neither of these.</exception>
     internal static IReadOnlyDictionary<string, string> ReadArguments(string? given)
     {
         if (given is null)
@@ -75,21 +72,18 @@ internal static class WorkloadOptions
         {
             text = TextFile.Read(given);
         }
-        catch (WorkloadInputException e)
+        catch (BadInputException e)
         {
-            throw new WorkloadInputException(
-                $"--args is neither a JSON object nor a readable file: {e.Message}",
-                e
-            );
+            throw new BadInputException($"--args is neither a JSON object nor a readable file: {e.Message}", e);
         }
 
         try
         {
             return WorkloadArguments.ReadJson(text);
         }
-        catch (WorkloadInputException e)
+        catch (BadInputException e)
         {
-            throw new WorkloadInputException($"{given}: {e.Message}", e);
+            throw new BadInputException($"{given}: {e.Message}", e);
         }
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
 using Dcp.Workload.Sampling;
@@ -92,7 +91,7 @@ internal static class WorkloadRunCommand
                 return interruption.ExitCode;
             var complaint = result.Partial
                 ?? (RunFailures.Of(result) is { AreTooMany: true } failures ? failures.ToString() : null);
-            return complaint is null ? ExitCode.Done : throw new WorkloadFailedException(complaint);
+            return complaint is null ? ExitCode.Done : throw new OutsideFailedException(complaint);
         }
     }
 }

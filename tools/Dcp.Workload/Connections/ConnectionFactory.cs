@@ -38,7 +38,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     }
 
     /// <summary>Opens a first connection to check that the database is reachable.</summary>
-    /// <exception cref="WorkloadFailedException">Connecting failed. The message has the address and reason.</exception>
+    /// <exception cref="OutsideFailedException">Connecting failed. The message has the address and reason.</exception>
     public async Task<WorkloadConnection> ProbeAsync(PostgresUri uri, CancellationToken cancellation)
     {
         try
@@ -47,7 +47,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"cannot connect to {uri.WithoutPassword}: {DatabaseError.From(e).Describe()}",
                 e
             );
@@ -56,7 +56,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
 
     /// <summary>Runs an action on a single connection, before or after a run.</summary>
     /// <param name="workload">The workload to mention in the hint about a missing table; null for none.</param>
-    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
     public static async Task<T> VisitAsync<T>(
         PostgresUri uri,
         string applicationName,
@@ -78,11 +78,11 @@ internal sealed class ConnectionFactory : IAsyncDisposable
                 workload is not null && e.SqlState == PostgresErrorCodes.UndefinedTable
                     ? WorkloadRegistry.HintForMissingTable(workload)
                     : "";
-            throw new WorkloadFailedException($"{e.MessageText} (SQLSTATE {e.SqlState}){hint}", e);
+            throw new OutsideFailedException($"{e.MessageText} (SQLSTATE {e.SqlState}){hint}", e);
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new WorkloadFailedException($"{uri.WithoutPassword}: {DatabaseError.From(e).Message}", e);
+            throw new OutsideFailedException($"{uri.WithoutPassword}: {DatabaseError.From(e).Message}", e);
         }
     }
 

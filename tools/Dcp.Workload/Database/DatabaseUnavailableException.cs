@@ -6,4 +6,5 @@ namespace Dcp.Workload.Database;
 /// A database could not be found, started or reached. The message gives the cause and the fix, and the command exits
 /// with code 3 (external failure).
 /// </summary>
-internal sealed class DatabaseUnavailableException(string message, Exception? inner = null) : WorkloadFailedException(message, inner);
+internal sealed class DatabaseUnavailableException(string message, Exception? inner = null)
+    : OutsideFailedException(message, inner);

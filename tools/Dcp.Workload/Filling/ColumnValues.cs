@@ -12,7 +12,7 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
     private static readonly DateTime s_last = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <param name="row">The zero-based row number. A unique column gets a different value for each.</param>
-    /// <exception cref="WorkloadInputException">
+    /// <exception cref="BadInputException">
     /// The type is not supported, or the unique values are exhausted.
     /// </exception>
     public string? Make(long row)
@@ -45,7 +45,7 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
             "bit" or "varbit" => new string('0', Math.Max(column.Modifier, 1)),
             ['_', ..] => "{}",
             _ when !column.IsRequired => null,
-            _ => throw new WorkloadInputException(
+            _ => throw new BadInputException(
                 $"cannot generate values of type {column.Type}; supply them with --set TABLE.{column.Name}=ONE|ANOTHER"
             ),
         };
@@ -119,6 +119,5 @@ internal sealed class ColumnValues(TableColumn column, ValueBounds bounds, bool 
         return bytes;
     }
 
-    private WorkloadInputException Full() =>
-        new($"ran out of distinct values for unique column {column.Name}");
+    private BadInputException Full() => new($"ran out of distinct values for unique column {column.Name}");
 }

@@ -18,7 +18,7 @@ internal sealed record FillOptions(
 
     private const string RowsForm = "--rows: expected a comma-separated list of NUMBER or TABLE=NUMBER";
 
-    /// <exception cref="WorkloadInputException">An option has invalid syntax.</exception>
+    /// <exception cref="BadInputException">An option has invalid syntax.</exception>
     public static FillOptions Parse(string rows, IEnumerable<string> values, int seed)
     {
         long all = 10_000;
@@ -30,7 +30,7 @@ internal sealed record FillOptions(
                 !long.TryParse(part[(at + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
                 || count > MostRows
             )
-                throw new WorkloadInputException($"{RowsForm} (at most {MostRows}), got '{part}'");
+                throw new BadInputException($"{RowsForm} (at most {MostRows}), got '{part}'");
             if (at < 0)
                 all = count;
             else
@@ -42,7 +42,7 @@ internal sealed record FillOptions(
         {
             var at = value.IndexOf('=', StringComparison.Ordinal);
             if (at < 0 || value.LastIndexOf('.', at) < 1)
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"--set: expected TABLE.COLUMN=ONE|ANOTHER or TABLE.COLUMN=FROM..TO, got '{value}'"
                 );
             given[value[..at]] = value[(at + 1)..];

@@ -14,8 +14,8 @@ internal static class SchemaFill
     private const int MostKeys = 200_000;
 
     /// <param name="progress">Receives a message after each step.</param>
-    /// <exception cref="WorkloadInputException">An option is invalid, or a table cannot be filled.</exception>
-    /// <exception cref="WorkloadFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="BadInputException">An option is invalid, or a table cannot be filled.</exception>
+    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
     public static Task RunAsync(
         string uri,
         FillOptions options,
@@ -56,7 +56,7 @@ internal static class SchemaFill
                     e.SqlState == PostgresErrorCodes.CheckViolation
                         ? "; specify valid values with --set TABLE.COLUMN=..."
                         : "";
-                throw new WorkloadFailedException(
+                throw new OutsideFailedException(
                     $"{table.Schema}.{table.Name}: {e.MessageText} (SQLSTATE {e.SqlState}){hint}",
                     e
                 );
@@ -102,7 +102,7 @@ internal static class SchemaFill
             if (known.Count > 0)
                 keys.Add(reference, known);
             else if (reference.Columns.Any(number => table.Column(number).IsRequired))
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"{table.Schema}.{table.Name}: {table.Column(reference.Columns[0]).Name} must reference "
                         + $"{target?.Name ?? "a table that you cannot insert into"}, but no row is available"
                 );
@@ -117,11 +117,11 @@ internal static class SchemaFill
     private static void Check(FillOptions options, IReadOnlyList<FilledTable> tables)
     {
         if (tables.Count == 0)
-            throw new WorkloadInputException("found no table that this user can insert into");
+            throw new BadInputException("found no table that this user can insert into");
         foreach (var name in options.RowsOf.Keys)
         {
             if (!tables.Any(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"--rows: unknown table '{name}'; tables: {string.Join(", ", tables.Select(table => table.Name))}"
                 );
         }
@@ -135,7 +135,7 @@ internal static class SchemaFill
                     )
                 )
             )
-                throw new WorkloadInputException($"--set: unknown column '{name}'");
+                throw new BadInputException($"--set: unknown column '{name}'");
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class TableFiller
     public long MostRows =>
         _references.Where(one => one.IsUnique).Select(one => (long)one.Keys.Count).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <exception cref="WorkloadInputException">No more valid rows can be generated.</exception>
+    /// <exception cref="BadInputException">No more valid rows can be generated.</exception>
     public async Task RunAsync(NpgsqlConnection connection, long rows, CancellationToken cancellation)
     {
         if (_columns.Length == 0)
@@ -107,7 +107,7 @@ internal sealed class TableFiller
             }
         }
 
-        throw new WorkloadInputException(
+        throw new BadInputException(
             $"{_table.Name}: ran out of unique values after {row} rows; use --rows {_table.Name}={row}"
         );
     }

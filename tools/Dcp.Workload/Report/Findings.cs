@@ -82,8 +82,7 @@ public static class Findings
     internal static string Headline(RunGroup group, TargetRuns other) =>
         Result(group, other) is { } result ? $"{result} {Details(group, other)}".TrimEnd()
         : Figures(group, other) is null ? "The runs have no cycles to compare."
-        : $"Too few cycles completed to compare the runs {group.Baseline.Way} and {other.Way}. "
-            + "Use longer runs.";
+        : $"Too few cycles completed to compare the runs {group.Baseline.Way} and {other.Way}. " + "Use longer runs.";
 
     /// <summary>
     /// The main result: throughput and tail latency. If throughput does not differ significantly, resource usage comes
@@ -98,8 +97,7 @@ public static class Findings
         if (figures.Work.Doubt == Doubt.Failed)
             return Conflicts(first, other)
                 ?? Conflicts(other, first)
-                ?? $"The runs {first.Way} and {other.Way} are not compared, because too many operations "
-                    + "failed.";
+                ?? $"The runs {first.Way} and {other.Way} are not compared, because too many operations " + "failed.";
         if (figures.Work.Doubt == Doubt.OneRound)
             return "One round cannot show a statistically significant difference. 'dcp workload compare' runs several.";
         var (before, after) = (first.Cycle!.P99Ms, other.Cycle!.P99Ms);
@@ -110,7 +108,8 @@ public static class Findings
                 + $"{Against(first, other, figures.Work)}"
                 + (isTailClear ? $", and {tail}." : ". The 99th percentile latency did not differ significantly.");
         if (Cost(group, other) is { } cost)
-            return cost + (isTailClear ? $" {Numbers.Capital(tail)}." : "")
+            return cost
+                + (isTailClear ? $" {Numbers.Capital(tail)}." : "")
                 + " Throughput did not differ significantly.";
         return isTailClear
             ? $"{connections}, throughput did not differ significantly, but {other.Way} {tail}."

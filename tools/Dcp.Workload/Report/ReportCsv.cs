@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Dcp.Terminal;
-using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 

@@ -29,9 +29,7 @@ public static class ReportDirectory
             .. Directory.GetFiles(directory, "*" + RunResultFile.Extension).Order(StringComparer.Ordinal),
         ];
         if (files.Length == 0)
-            throw new InvalidDataException(
-                $"{directory}: no result files (*{RunResultFile.Extension}) found."
-            );
+            throw new InvalidDataException($"{directory}: no result files (*{RunResultFile.Extension}) found.");
 
         List<RunResult> runs = [];
         foreach (var file in files)

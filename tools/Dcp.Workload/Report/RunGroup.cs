@@ -139,9 +139,7 @@ public sealed class RunGroup
         {
             string[] values = [.. Runs.Select(value).Distinct()];
             if (values.Length > 1)
-                differences.Add(
-                    $"{what} {string.Join(" vs. ", values.Select(one => one.Length == 0 ? "none" : one))}"
-                );
+                differences.Add($"{what} {string.Join(" vs. ", values.Select(one => one.Length == 0 ? "none" : one))}");
         }
     }
 

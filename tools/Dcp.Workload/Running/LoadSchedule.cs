@@ -11,11 +11,10 @@ namespace Dcp.Workload.Running;
 internal static class LoadSchedule
 {
     private const int MostPhases = 1000;
-    private const string Form =
-        "connections, cycles per second (- for unlimited), ramp seconds, minutes";
+    private const string Form = "connections, cycles per second (- for unlimited), ramp seconds, minutes";
 
     /// <summary>Reads a file with one phase per line.</summary>
-    /// <exception cref="WorkloadInputException">The schedule is invalid.</exception>
+    /// <exception cref="BadInputException">The schedule is invalid.</exception>
     public static IReadOnlyList<LoadPhase> Read(string path)
     {
         List<LoadPhase> phases = [];
@@ -26,7 +25,7 @@ internal static class LoadSchedule
                 continue;
             phases.Add(
                 Parse(text)
-                    ?? throw new WorkloadInputException(
+                    ?? throw new BadInputException(
                         $"{path}:{index + 1}: invalid phase '{text}'; expected {Form}, such as 64, -, 30, 5"
                     )
             );
@@ -34,7 +33,7 @@ internal static class LoadSchedule
 
         return phases.Count is > 0 and <= MostPhases && phases.Any(phase => phase.Connections > 0)
             ? phases
-            : throw new WorkloadInputException(
+            : throw new BadInputException(
                 $"{path}: expected 1 to {MostPhases} phases, at least one with connections; each line has {Form}"
             );
     }

@@ -94,7 +94,7 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <exception cref="WorkloadFailedException">The report contains an invalid histogram.</exception>
+    /// <exception cref="OutsideFailedException">The report contains an invalid histogram.</exception>
     public void Add(int worker, WorkerReport report)
     {
         lock (_gate)
@@ -252,7 +252,7 @@ internal sealed class RunAggregate
         }
         catch (InvalidDataException e)
         {
-            throw new WorkloadFailedException($"a worker reported {e.Message}", e);
+            throw new OutsideFailedException($"a worker reported {e.Message}", e);
         }
     }
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Dcp.Terminal;
-using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running.Workers;
 using Dcp.Workload.Workloads;
@@ -53,7 +52,7 @@ internal sealed class RunPlan
 
     public string ApplicationName => Options.ApplicationName ?? Workload.Name;
 
-    /// <exception cref="WorkloadInputException">An option is invalid.</exception>
+    /// <exception cref="BadInputException">An option is invalid.</exception>
     public static RunPlan Check(RunOptions options)
     {
         if (options.Schedule.Count > 0)
@@ -179,6 +178,6 @@ internal sealed class RunPlan
     private static void Require(bool isAllowed, string complaint)
     {
         if (!isAllowed)
-            throw new WorkloadInputException(complaint);
+            throw new BadInputException(complaint);
     }
 }

@@ -19,8 +19,8 @@ internal sealed class WorkloadRunner(TimeProvider time)
     /// The result. If the run was canceled or failed after it started, <see cref="RunResult.Partial"/> gives the
     /// reason.
     /// </returns>
-    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
-    /// <exception cref="WorkloadFailedException">
+    /// <exception cref="BadInputException">The options are invalid.</exception>
+    /// <exception cref="OutsideFailedException">
     /// The database is unreachable or lacks the data, or a worker could not start.
     /// </exception>
     /// <exception cref="OperationCanceledException">Canceled before the run started.</exception>
@@ -53,7 +53,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
                 var level = options with { Steps = [], Connections = connections, RunName = name };
                 levels.Add(await RunOneAsync(level, progress, cancellation));
             }
-            catch (WorkloadFailedException e) when (levels.Count > 0)
+            catch (OutsideFailedException e) when (levels.Count > 0)
             {
                 partial = $"{connections} connections: {e.Message}";
             }
@@ -98,7 +98,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
             var partial = await run;
             var end = time.GetUtcNow();
             if (partial is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
-                throw new WorkloadFailedException(partial);
+                throw new OutsideFailedException(partial);
             if (waits is not null)
                 await waits.StopAsync(start);
             var result = aggregate.ToResult(end, version, partial) with { PoolWait = console?.WaitSince(start) };
@@ -135,7 +135,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
             await opening;
             return;
         }
-        catch (WorkloadFailedException e)
+        catch (OutsideFailedException e)
         {
             reason = e.Message;
         }
@@ -146,7 +146,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
                 + (aggregate.ConnectError is string error ? $"; {error}" : "");
         }
 
-        throw new WorkloadFailedException(
+        throw new OutsideFailedException(
             $"{aggregate.OpenConnections} of {aggregate.Connections} connections opened, run not started: {reason}"
         );
     }

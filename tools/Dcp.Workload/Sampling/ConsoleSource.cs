@@ -1,7 +1,6 @@
 using System.Globalization;
 using Dcp.Client;
 using Dcp.Terminal;
-using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Sampling;
@@ -22,7 +21,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     private double _lastAssignments;
 
     /// <summary>Queries once to verify that the URI leads to an admin console.</summary>
-    /// <exception cref="WorkloadFailedException">The console cannot be reached or does not answer.</exception>
+    /// <exception cref="OutsideFailedException">The console cannot be reached or does not answer.</exception>
     public async Task TryAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -34,7 +33,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
-            throw new WorkloadFailedException($"cannot query the console {uri.WithoutPassword}: {e.Message}", e);
+            throw new OutsideFailedException($"cannot query the console {uri.WithoutPassword}: {e.Message}", e);
         }
     }
 

@@ -33,8 +33,8 @@ internal sealed class RunSampling : IAsyncDisposable
         _sampler = Sampler.Start(sources, time);
     }
 
-    /// <exception cref="WorkloadInputException">A URI is invalid.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached.</exception>
+    /// <exception cref="BadInputException">A URI is invalid.</exception>
+    /// <exception cref="OutsideFailedException">The database cannot be reached.</exception>
     public static async Task<RunSampling> StartAsync(
         SamplingOptions options,
         TimeProvider time,
@@ -152,7 +152,7 @@ internal sealed class RunSampling : IAsyncDisposable
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new WorkloadFailedException(
+            throw new OutsideFailedException(
                 $"cannot sample {uri.WithoutPassword}: {DatabaseError.From(e).Message}",
                 e
             );

@@ -9,8 +9,8 @@ internal static class SampledRun
 {
     /// <summary>As <see cref="WorkloadRunner.RunAsync"/>, with samples and statements added to its result.</summary>
     /// <param name="databaseUri">The sampler's URI, which must bypass the pooler; null to disable sampling.</param>
-    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
-    /// <exception cref="WorkloadFailedException">The database cannot be reached.</exception>
+    /// <exception cref="BadInputException">The options are invalid.</exception>
+    /// <exception cref="OutsideFailedException">The database cannot be reached.</exception>
     public static async Task<RunResult> RunAsync(
         RunOptions options,
         string? databaseUri,

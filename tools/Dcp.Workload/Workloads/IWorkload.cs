@@ -34,7 +34,7 @@ internal interface IWorkload
     /// Creates the tables and loads the data. Does nothing if they already exist at this size, and recreates them if
     /// the size differs. Never changes unrelated tables that have the same names.
     /// </summary>
-    /// <exception cref="WorkloadInputException">Unrelated tables have the same names.</exception>
+    /// <exception cref="BadInputException">Unrelated tables have the same names.</exception>
     Task InitializeAsync(
         NpgsqlConnection connection,
         Dialect dialect,
@@ -55,13 +55,13 @@ internal interface IWorkload
 
     /// <summary>Checks that the data is consistent, during or after a run.</summary>
     /// <returns>The checks with their results.</returns>
-    /// <exception cref="WorkloadInputException">This workload has nothing to check.</exception>
+    /// <exception cref="BadInputException">This workload has nothing to check.</exception>
     /// <exception cref="PostgresException">A table is missing (42P01).</exception>
     Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         CancellationToken cancellation
-    ) => throw new WorkloadInputException($"workload '{Name}' has nothing to verify");
+    ) => throw new BadInputException($"workload '{Name}' has nothing to verify");
 }
 
 /// <summary>

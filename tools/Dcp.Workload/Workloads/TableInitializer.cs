@@ -44,7 +44,7 @@ internal abstract class TableInitializer(
     /// <summary>The comment on <see cref="MainTable"/> after a complete load.</summary>
     private string Done => $"{mark}: {rows} {noun}{(form == 1 ? "" : $", form {form}")}";
 
-    /// <exception cref="WorkloadInputException">Unrelated tables have the same names.</exception>
+    /// <exception cref="BadInputException">Unrelated tables have the same names.</exception>
     public async Task RunAsync(bool fresh, CancellationToken cancellation)
     {
         var present = await FindTablesAsync(cancellation);
@@ -139,7 +139,7 @@ internal abstract class TableInitializer(
         ];
         if (others.Length > 0)
         {
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"table {string.Join(", ", others)} already exists and was not created by "
                     + "this workload: drop it, or use another database"
             );

@@ -16,7 +16,7 @@ internal static class TextFile
         ([0xFE, 0xFF], new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
     ];
 
-    /// <exception cref="WorkloadInputException">
+    /// <exception cref="BadInputException">
     /// The file is missing or unreadable, or is neither UTF-8 nor UTF-16 with a byte order mark.
     /// </exception>
     public static string Read(string path)
@@ -27,11 +27,11 @@ internal static class TextFile
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new WorkloadInputException($"{path}: no such file", e);
+            throw new BadInputException($"{path}: no such file", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new WorkloadInputException($"{path}: cannot be read: {e.Message}", e);
+            throw new BadInputException($"{path}: cannot be read: {e.Message}", e);
         }
     }
 
@@ -53,6 +53,6 @@ internal static class TextFile
         }
     }
 
-    private static WorkloadInputException Refuse(string path, int lines, string what) =>
+    private static BadInputException Refuse(string path, int lines, string what) =>
         new($"{path}:{lines + 1}: {what} is not valid UTF-8 text; save the file as UTF-8");
 }

@@ -69,9 +69,9 @@ internal sealed class WorkloadArgument
 
     /// <summary>Parses a value as written in JSON.</summary>
     /// <returns>The normalized value, as it appears in results.</returns>
-    /// <exception cref="WorkloadInputException">The value is invalid or out of range.</exception>
+    /// <exception cref="BadInputException">The value is invalid or out of range.</exception>
     public string Read(string text) =>
-        _read(text) ?? throw new WorkloadInputException($"argument {Name}: '{text}' is invalid; expected {Allowed}");
+        _read(text) ?? throw new BadInputException($"argument {Name}: '{text}' is invalid; expected {Allowed}");
 
     private static string Format(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -17,7 +17,7 @@ internal sealed class WorkloadArguments
     }
 
     /// <summary>Validates the user's arguments.</summary>
-    /// <exception cref="WorkloadInputException">An argument is unknown or missing, or a value is invalid.</exception>
+    /// <exception cref="BadInputException">An argument is unknown or missing, or a value is invalid.</exception>
     public static WorkloadArguments Check(
         IReadOnlyList<WorkloadArgument> known,
         IReadOnlyDictionary<string, string> given
@@ -27,7 +27,7 @@ internal sealed class WorkloadArguments
         foreach (var (name, text) in given)
         {
             var argument = known.FirstOrDefault(a => a.Name == name)
-                ?? throw new WorkloadInputException(
+                ?? throw new BadInputException(
                     $"unknown argument '{name}'; available: {string.Join(", ", known.Select(a => a.Name))}"
                 );
             values[name] = argument.Read(text);
@@ -37,9 +37,7 @@ internal sealed class WorkloadArguments
         {
             if (!values.ContainsKey(argument.Name))
                 values[argument.Name] = argument.Default
-                    ?? throw new WorkloadInputException(
-                        $"argument {argument.Name} is required: {argument.Meaning}"
-                    );
+                    ?? throw new BadInputException($"argument {argument.Name} is required: {argument.Meaning}");
         }
 
         return new WorkloadArguments(known, values);
@@ -48,14 +46,14 @@ internal sealed class WorkloadArguments
     /// <summary>
     /// Parses arguments from a JSON object of numbers, booleans and strings, without validating them.
     /// </summary>
-    /// <exception cref="WorkloadInputException">The text is not such an object.</exception>
+    /// <exception cref="BadInputException">The text is not such an object.</exception>
     public static IReadOnlyDictionary<string, string> ReadJson(string json)
     {
         try
         {
             using var document = JsonDocument.Parse(json);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
-                throw new WorkloadInputException("arguments must be a JSON object, such as {\"delay\": 100}");
+                throw new BadInputException("arguments must be a JSON object, such as {\"delay\": 100}");
             Dictionary<string, string> given = [];
             foreach (var property in document.RootElement.EnumerateObject())
             {
@@ -66,18 +64,18 @@ internal sealed class WorkloadArguments
                         or JsonValueKind.True
                         or JsonValueKind.False;
                 if (!isScalar)
-                    throw new WorkloadInputException(
+                    throw new BadInputException(
                         $"argument {property.Name}: {property.Value.GetRawText()} is not a number, string or boolean"
                     );
                 if (!given.TryAdd(property.Name, property.Value.ToString()))
-                    throw new WorkloadInputException($"argument {property.Name} is given twice");
+                    throw new BadInputException($"argument {property.Name} is given twice");
             }
 
             return given;
         }
         catch (JsonException e)
         {
-            throw new WorkloadInputException($"arguments are not valid JSON: {e.Message}", e);
+            throw new BadInputException($"arguments are not valid JSON: {e.Message}", e);
         }
     }
 

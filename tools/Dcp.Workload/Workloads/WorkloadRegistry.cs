@@ -15,14 +15,14 @@ internal static class WorkloadRegistry
     /// Finds a built-in workload by name, or reads scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
     /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory.
     /// </summary>
-    /// <exception cref="WorkloadInputException">The name is unknown, or a script is invalid.</exception>
+    /// <exception cref="BadInputException">The name is unknown, or a script is invalid.</exception>
     public static IWorkload Find(string name)
     {
         if (All.FirstOrDefault(w => w.Name == name) is IWorkload known)
             return known;
         return ScriptChoice.IsOne(name)
             ? new ScriptWorkload(name, ScriptChoice.Read(name))
-            : throw new WorkloadInputException(
+            : throw new BadInputException(
                 $"unknown workload '{name}'; available: {string.Join(", ", All.Select(w => w.Name))}, "
                     + "or SQL files: FILE.sql, a.sql+b.sql (in order), a.sql@3,b.sql@1 (weighted), or a directory"
             );

@@ -4,12 +4,7 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The host names whose addresses are remembered.</summary>
 internal sealed class DnsHostsShow()
-    : Show(
-        "DNS_HOSTS",
-        "hostname = host name",
-        "ttl:q = seconds until the next lookup",
-        "addrs = resolved addresses"
-    )
+    : Show("DNS_HOSTS", "hostname = host name", "ttl:q = seconds until the next lookup", "addrs = resolved addresses")
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
         from host in call.Host.Pools.Resolver.Known

@@ -41,8 +41,11 @@ internal sealed class AddressChecks
     {
         var isTwice = _owners.ContainsKey(address);
         if (Add(address, owner) is { } other)
-            _problems.Add(isTwice ? severity : ProblemSeverity.Fault, at,
-                $"{owner}: {address} is already used by {other}");
+            _problems.Add(
+                isTwice ? severity : ProblemSeverity.Fault,
+                at,
+                $"{owner}: {address} is already used by {other}"
+            );
     }
 
     /// <summary>Adds an address. Returns the owner that has it already; null if there is none.</summary>

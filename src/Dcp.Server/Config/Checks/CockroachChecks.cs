@@ -65,7 +65,7 @@ internal static class CockroachChecks
         var vcpus = (long)database.NodeVcpus * database.Targets.Count;
         var wanted =
             $"{database.Targets.Count} hosts with {database.NodeVcpus} vCPUs each need {Least * vcpus} to "
-                + $"{Most * vcpus} connections in total ({Least} to {Most} per vCPU)";
+            + $"{Most * vcpus} connections in total ({Least} to {Most} per vCPU)";
         var what =
             isDatabases ? "max_db_connections"
             : isBound ? "auto_pool_size_max"

@@ -10,8 +10,10 @@ internal static class EntryChecks
         foreach (var database in config.Entries)
             Database(config, database, draft.Problems);
         if (!config.Entries.Any() && config.Frontends.Count == 0 && !draft.Problems.HasErrors)
-            draft.Problems.Warning(draft.WholeFile,
-                "[databases] is empty, so clients can reach only the admin console");
+            draft.Problems.Warning(
+                draft.WholeFile,
+                "[databases] is empty, so clients can reach only the admin console"
+            );
         Users(config, draft.Problems);
         AuthUserChecks.Run(config, draft);
         foreach (var peer in config.Peers.Values)
@@ -28,9 +30,7 @@ internal static class EntryChecks
         foreach (var (application, entry) in database.ByApplication.Routes)
         {
             if (!config.Databases.ContainsKey(entry))
-                problems.Error(
-                    $"by_application routes \"{application}\" to \"{entry}\", which is not in [databases]"
-                );
+                problems.Error($"by_application routes \"{application}\" to \"{entry}\", which is not in [databases]");
         }
 
         CockroachChecks.Check(config, database, problems);
@@ -62,12 +62,12 @@ internal static class EntryChecks
         if (database.AuthDbName == DcpConfig.ConsoleDatabase)
             problems.Warning("auth_dbname refers to the admin console, which cannot look up users");
         else if (database.AuthDbName is { Length: > 0 } asked && config.FindDatabase(asked) is null)
-            problems.Warning(
-                $"auth_dbname: [databases] has no entry for \"{asked}\" or *, so auth_query cannot run"
-            );
+            problems.Warning($"auth_dbname: [databases] has no entry for \"{asked}\" or *, so auth_query cannot run");
         if (config.Pooler.AuthType == AuthType.Any && database.User is null)
-            problems.All.Warning(problems.At,
-                $"{problems.Name} cannot be used: auth_type = any requires user= in the entry");
+            problems.All.Warning(
+                problems.At,
+                $"{problems.Name} cannot be used: auth_type = any requires user= in the entry"
+            );
         if (database.User is null && database.Password is not null)
             problems.Warning("password has no effect without user");
         if (database.User is null)

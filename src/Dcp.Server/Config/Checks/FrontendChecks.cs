@@ -28,9 +28,7 @@ internal static class FrontendChecks
     public static void Check(CheckConfig check, EntryProblems problems)
     {
         if (check.IsOn && check.Timeout > check.Inter)
-            problems.Note(
-                "check_timeout is longer than inter; the interval starts only when the previous check ends"
-            );
+            problems.Note("check_timeout is longer than inter; the interval starts only when the previous check ends");
         if (check.Expect is not null && check.Method.Kind != CheckKind.Query)
             problems.Warning("check_expect has no effect without check=query");
         if (check.Status is not null && check.Method.Kind != CheckKind.Http)

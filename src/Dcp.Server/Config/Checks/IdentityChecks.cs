@@ -8,7 +8,8 @@ internal static class IdentityChecks
         var identity = database.Identity;
         if ((identity.Setting is null) != (identity.Key is null))
             problems.Error(
-                "identity_setting and identity_key_file must be set together, because the identity is always signed");
+                "identity_setting and identity_key_file must be set together, because the identity is always signed"
+            );
         if (identity.Setting is not { } setting)
             return;
         if (!setting.Contains('.', StringComparison.Ordinal))
@@ -34,6 +35,7 @@ internal static class IdentityChecks
             );
         if (config.SettingsOf(database).PoolMode == PoolMode.Session)
             problems.Warning(
-                "identity_setting with pool_mode = session: a client that runs RESET ALL loses its identity");
+                "identity_setting with pool_mode = session: a client that runs RESET ALL loses its identity"
+            );
     }
 }

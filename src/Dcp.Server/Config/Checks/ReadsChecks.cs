@@ -15,7 +15,8 @@ internal static class ReadsChecks
                 );
             if (reads.Consistency == ReadsConsistency.Strong)
                 problems.Error(
-                    "on CockroachDB, reads_consistency must be session, because follower reads return stale data");
+                    "on CockroachDB, reads_consistency must be session, because follower reads return stale data"
+                );
             return;
         }
 
@@ -36,6 +37,7 @@ internal static class ReadsChecks
             problems.Warning("reads has no effect with one host: add the standbys to host");
         if (config.SettingsOf(database).PoolMode == PoolMode.Session)
             problems.Warning(
-                "reads has no effect with pool_mode = session: each client is pinned to one server connection");
+                "reads has no effect with pool_mode = session: each client is pinned to one server connection"
+            );
     }
 }

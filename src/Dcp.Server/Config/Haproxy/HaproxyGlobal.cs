@@ -24,10 +24,7 @@ internal static class HaproxyGlobal
                 output.Append("reactors = ").Append(line[1]).Append('\n');
                 break;
             case "maxconn":
-                remarks.NotNeeded(
-                    line,
-                    "only the open file limit applies globally; set maxconn per frontend"
-                );
+                remarks.NotNeeded(line, "only the open file limit applies globally; set maxconn per frontend");
                 break;
             case "log":
                 remarks.NotNeeded(

@@ -86,10 +86,7 @@ public static class HaproxyImport
         }
 
         if (frontends == 0)
-            problems.Error(
-                new Position(file, 0),
-                "nothing to import: no frontend or listen section forwards TCP"
-            );
+            problems.Error(new Position(file, 0), "nothing to import: no frontend or listen section forwards TCP");
         var result = output.ToString();
         if (!problems.HasErrors)
         {

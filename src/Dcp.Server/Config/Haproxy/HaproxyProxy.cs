@@ -12,10 +12,7 @@ internal static class HaproxyProxy
         if (IsTranslated(line))
             return;
         if (line.Keyword == "log" || line.Is("option", "tcplog") || line.Is("option", "log-health-checks"))
-            remarks.NotNeeded(
-                line,
-                "dcp logs each connection in tcplog format, and every health check state change"
-            );
+            remarks.NotNeeded(line, "dcp logs each connection in tcplog format, and every health check state change");
         else if (line.Is("option", "redispatch"))
             remarks.NotNeeded(line, "dcp always tries the next server when one is unreachable");
         else if (line.Is("option", "dontlognull"))
@@ -31,20 +28,14 @@ internal static class HaproxyProxy
         )
             remarks.NotNeeded(line, "it tunes HAProxy internals");
         else if (line.Keyword == "http-check")
-            remarks.LeftOut(
-                line,
-                "checks send a GET and test only the status: check_status, or 200 to 399 by default"
-            );
+            remarks.LeftOut(line, "checks send a GET and test only the status: check_status, or 200 to 399 by default");
         else if (line.Is("option", "external-check") || line.Keyword == "external-check")
             remarks.LeftOut(
                 line,
                 "dcp does not run external checks, so check only connects; use check=query or agent_port"
             );
         else if (line.Keyword == "option" && line[1].EndsWith("-check", StringComparison.Ordinal))
-            remarks.LeftOut(
-                line,
-                "only PostgreSQL and HTTP checks are supported, so check only connects"
-            );
+            remarks.LeftOut(line, "only PostgreSQL and HTTP checks are supported, so check only connects");
         else if (
             line.Is("mode", "http")
             || line.Keyword.StartsWith("http", StringComparison.Ordinal)

@@ -151,11 +151,7 @@ internal static class HaproxyServers
                     "dcp uses the system resolver, refreshes after dns_max_ttl and starts even if a lookup fails"
                 );
             else if (word == "ssl")
-                remarks.LeftOut(
-                    line.Number,
-                    word,
-                    "TLS is passed through; clients negotiate it with the server"
-                );
+                remarks.LeftOut(line.Number, word, "TLS is passed through; clients negotiate it with the server");
             else if (word == "track")
                 remarks.LeftOut(
                     line.Number,

@@ -87,8 +87,9 @@ internal sealed class ImportedFrontend
         foreach (var (key, value) in Known(words.Length > 1 ? words[1] : ""))
         {
             if (!Keys.TryAdd(key, value) && Keys[key] != value)
-                _leftOut.Add(($"{key}={value} of {entry.Name}",
-                    "all hosts of a database entry share the same options"));
+                _leftOut.Add(
+                    ($"{key}={value} of {entry.Name}", "all hosts of a database entry share the same options")
+                );
         }
     }
 

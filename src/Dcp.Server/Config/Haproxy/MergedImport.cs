@@ -231,8 +231,11 @@ public sealed class MergedImport
                 if (bind.IsUnix || bind.Port != _config.Pooler.ListenPort)
                     binds.Add(bind);
                 else if (!isFirst)
-                    _remarks.LeftOut(frontend.Line, $"bind {bind}",
-                        "it conflicts with listen_port; change one of them");
+                    _remarks.LeftOut(
+                        frontend.Line,
+                        $"bind {bind}",
+                        "it conflicts with listen_port; change one of them"
+                    );
             }
         }
 
@@ -269,9 +272,7 @@ public sealed class MergedImport
             .ToList();
         if (servers.Count < 2)
             return;
-        output.Append(
-            "\n; These hosts ran PgBouncer. Each can run dcp with this file. To join them in a cluster,\n"
-        );
+        output.Append("\n; These hosts ran PgBouncer. Each can run dcp with this file. To join them in a cluster,\n");
         output.Append("; see 'dcp help high-availability', and add:\n; [cluster]\n");
         foreach (var server in servers)
         {

@@ -69,8 +69,11 @@ internal sealed class HbaReader(
             : word == "include_dir" ? listFolder(path)
             : (IReadOnlyList<string>)[path];
         if (files is null || depth >= Deepest)
-            return Refuse(at, $"{word} {name}", depth >= Deepest ?
-                "circular or too deeply nested includes" : "cannot be read");
+            return Refuse(
+                at,
+                $"{word} {name}",
+                depth >= Deepest ? "circular or too deeply nested includes" : "cannot be read"
+            );
         foreach (var one in files)
         {
             if (readFile(one) is { } text)

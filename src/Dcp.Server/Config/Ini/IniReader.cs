@@ -209,8 +209,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
             line = line[second..].TrimStart(Blanks);
         }
         if (line.IsEmpty || line[0] != '=')
-            return
-                $"expected name = value; double-quote names with characters other than letters, digits and {NameMarks}";
+            return $"expected name = value; double-quote names with characters other than letters, digits and {NameMarks}";
         return name.Length == 0 ? "missing name before =" : null;
     }
 }

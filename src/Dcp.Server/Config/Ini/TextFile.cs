@@ -125,8 +125,8 @@ internal static class TextFile
     // Reads without asking for the length, because pipes and files in /proc have none.
     private static byte[]? ReadAtMost(string path, int limit)
     {
-        using var stream = ReadFile.Open(path, s_longestWait) ?? throw new IOException(
-            "no process is writing to this pipe");
+        using var stream = ReadFile.Open(path, s_longestWait)
+            ?? throw new IOException("no process is writing to this pipe");
         if (stream.CanSeek && stream.Length > limit)
             return null;
         using MemoryStream content = new();

@@ -206,12 +206,7 @@ internal static class ProcessSettings
             (s, v) => s with { ResolvConf = v ?? "" },
             "Path of a custom resolv.conf."
         ).NeedsRestart(),
-        new SwitchSetting(
-            "syslog = 0",
-            s => s.Syslog,
-            (s, v) => s with { Syslog = v },
-            "Also logs to syslog."
-        ),
+        new SwitchSetting("syslog = 0", s => s.Syslog, (s, v) => s with { Syslog = v }, "Also logs to syslog."),
         new TypedSetting<string?>(
             "syslog_ident = pgbouncer",
             Kinds.Text,

@@ -75,10 +75,7 @@ internal static class BitnamiVariables
         var name = entries.Read(Database)?.Value ?? "postgres";
         if (name.Contains("://", StringComparison.Ordinal))
         {
-            entries.Problems.Error(
-                new Position(Database, 0),
-                "expected a database name; put a URL in DATABASE_URL"
-            );
+            entries.Problems.Error(new Position(Database, 0), "expected a database name; put a URL in DATABASE_URL");
             return;
         }
 

@@ -108,8 +108,10 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
         if (TextFile.Read(path, TextFile.LongestUserList, out _, out var wrong) is not { } text)
         {
             // A value that is no whole path may be the secret itself, in the wrong variable.
-            problems.Error(at, Path.IsPathRooted(path) ? $"{path}: {wrong}" :
-                "cannot read the file named by this variable");
+            problems.Error(
+                at,
+                Path.IsPathRooted(path) ? $"{path}: {wrong}" : "cannot read the file named by this variable"
+            );
             return null;
         }
 

@@ -42,12 +42,24 @@ internal static class DatabaseKeys
             "Password of the forced user. Default: from auth_file."
         ),
         .. PasswordKeys.All,
-        Key("auth_user", Kinds.Text, (d, v) => d with { AuthUser = v },
-            "Overrides the global setting for this database."),
-        Key("auth_query", Kinds.Query, (d, v) => d with { AuthQuery = v },
-            "Overrides the global setting for this database."),
-        Key("auth_dbname", Kinds.Text, (d, v) => d with { AuthDbName = v },
-            "Overrides the global setting for this database."),
+        Key(
+            "auth_user",
+            Kinds.Text,
+            (d, v) => d with { AuthUser = v },
+            "Overrides the global setting for this database."
+        ),
+        Key(
+            "auth_query",
+            Kinds.Query,
+            (d, v) => d with { AuthQuery = v },
+            "Overrides the global setting for this database."
+        ),
+        Key(
+            "auth_dbname",
+            Kinds.Text,
+            (d, v) => d with { AuthDbName = v },
+            "Overrides the global setting for this database."
+        ),
         .. from setting in SettingsTable.Declared
         where setting.IsPerDatabase
         select new OwnKey<DatabaseConfig>(
@@ -183,12 +195,20 @@ internal static class DatabaseKeys
             "Closes all connections to a host that is marked down, if another host can take over. Otherwise, "
                 + "connections in use stay open."
         ),
-        Key("client_encoding", Kinds.Text, (d, v) => d with { ClientEncoding = v },
-            "Startup parameter for server connections."),
+        Key(
+            "client_encoding",
+            Kinds.Text,
+            (d, v) => d with { ClientEncoding = v },
+            "Startup parameter for server connections."
+        ),
         Key("datestyle", Kinds.Text, (d, v) => d with { DateStyle = v }, "Startup parameter for server connections."),
         Key("timezone", Kinds.Text, (d, v) => d with { TimeZone = v }, "Startup parameter for server connections."),
-        Key("application_name", Kinds.Text, (d, v) => d with { ApplicationName = v },
-            "Startup parameter for server connections."),
+        Key(
+            "application_name",
+            Kinds.Text,
+            (d, v) => d with { ApplicationName = v },
+            "Startup parameter for server connections."
+        ),
         .. CheckKeys.For<DatabaseConfig>(
             database => database.Check,
             (database, check) => database with { Check = check }

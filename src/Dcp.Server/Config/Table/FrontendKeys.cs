@@ -69,8 +69,12 @@ internal static class FrontendKeys
             (f, v) => f with { AcceptProxy = v },
             "Requires a PROXY protocol header (v1 or v2) from clients."
         ),
-        Key("tcpka", Kinds.Boolean, (f, v) => f with { TcpKeepAlive = v },
-            "TCP keepalives on both sides. Default: on."),
+        Key(
+            "tcpka",
+            Kinds.Boolean,
+            (f, v) => f with { TcpKeepAlive = v },
+            "TCP keepalives on both sides. Default: on."
+        ),
         Key(
             "backlog",
             new IntegerKind(1, 65_535),

@@ -49,13 +49,12 @@ internal static class MetricsKeys
     /// </summary>
     /// <param name="path">That path, which depends on what is sent.</param>
     private static ParsedKind<Uri> Receiver(string path) =>
-        new(
-            "an http:// or https:// URL without a user name or password",
-            text =>
-                !Uri.TryCreate(text, UriKind.Absolute, out var uri)
-                || uri is not { Scheme: "http" or "https", Host.Length: > 0, UserInfo: "", Fragment: "" }
-                    ? null
-                : uri.AbsolutePath == "/" ? new UriBuilder(uri) { Path = path }.Uri
-                : uri
-        );
+        new("an http:// or https:// URL without a user name or password", text => !Uri.TryCreate(
+                text,
+                UriKind.Absolute,
+                out var uri
+            ) || uri is not { Scheme: "http" or "https", Host.Length: > 0, UserInfo: "", Fragment: "" }
+                ? null
+            : uri.AbsolutePath == "/" ? new UriBuilder(uri) { Path = path }.Uri
+            : uri);
 }

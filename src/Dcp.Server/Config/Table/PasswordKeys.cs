@@ -26,8 +26,12 @@ internal static class PasswordKeys
             (s, v) => s with { Lifetime = v },
             "How long the output of password_command is used. dcp refreshes it after 75% of this time. Default: 10min."
         ),
-        Key("password_timeout", Kinds.Period, (s, v) => s with { Limit = v },
-            "Timeout for password_command. Default: 10s."),
+        Key(
+            "password_timeout",
+            Kinds.Period,
+            (s, v) => s with { Limit = v },
+            "Timeout for password_command. Default: 10s."
+        ),
     ];
 
     private static EntryKey<DatabaseConfig, T> Key<T>(

@@ -88,9 +88,7 @@ internal sealed class FailedLogins(Problems problems, TimeProvider clock)
         Add(
             Clients,
             $"clients cannot log in: {error.Message}. The most recent was {who}.",
-            error.SqlState is ['2', '8', ..]
-                ? "Check the client's user name and password."
-                : "See 'dcp help messages'."
+            error.SqlState is ['2', '8', ..] ? "Check the client's user name and password." : "See 'dcp help messages'."
         );
     }
 

@@ -207,10 +207,7 @@ internal static class Listening
         // From here on, notifications of the server are no longer passed on, so there is no way back.
         error = await UntilAsync(handover, server, () => handover.HasPassed)
             ? await ServerQuery.RunAsync(server, $"UNLISTEN {mark}")
-            : ErrorFields.Fatal(
-                SqlState.ConnectionFailure,
-                "the shared LISTEN connection is not responding"
-            );
+            : ErrorFields.Fatal(SqlState.ConnectionFailure, "the shared LISTEN connection is not responding");
         if (error is null && server.IsUsable)
         {
             subscription.Complete();

@@ -102,12 +102,7 @@ internal partial struct ClientRelay
     }
 
     /// <summary>Begins to collect a Parse that is longer than the input holds.</summary>
-    private Taken TakeLong(
-        ReadOnlySpan<byte> body,
-        int length,
-        ref RelayCursor cursor,
-        out RelayStep step
-    )
+    private Taken TakeLong(ReadOnlySpan<byte> body, int length, ref RelayCursor cursor, out RelayStep step)
     {
         step = RelayStep.NeedInput;
         if (length > StatementLimits.Longest)

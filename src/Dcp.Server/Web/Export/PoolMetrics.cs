@@ -20,9 +20,7 @@ internal static class PoolMetrics
             "Established server connections, idle or in use.",
             By("db.client.connection.state", p => [("idle", p.Now.Idle + p.Now.Used), ("used", p.Now.InUse)])
         ),
-        new("db.client.connection.max", "{connection}", UpDownCounter, "Pool size; 0 is unlimited.", p =>
-            p.Pool.Size
-        ),
+        new("db.client.connection.max", "{connection}", UpDownCounter, "Pool size; 0 is unlimited.", p => p.Pool.Size),
         new("db.client.connection.idle.min", "{connection}", UpDownCounter, "min_pool_size.", p =>
             p.Pool.Settings.KeptServers
         ),
@@ -62,9 +60,7 @@ internal static class PoolMetrics
             "Best size so far with automatic sizing. The current size is db.client.connection.max.",
             p => p.Pool.Steering?.Controller.Center
         ),
-        new("dcp.pool.size.changes", "{change}", Counter, "Changes of the best size.", p =>
-            p.Pool.Steering?.Changes
-        ),
+        new("dcp.pool.size.changes", "{change}", Counter, "Changes of the best size.", p => p.Pool.Steering?.Changes),
         new(
             "dcp.pool.size.pressure",
             "1",
@@ -72,16 +68,10 @@ internal static class PoolMetrics
             "Database load score: 1 or more means overloaded; 0 if not polled.",
             p => p.Pool.Steering?.Signal.Pressure
         ),
-        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p =>
-            p.Sum.ServerAssignments
-        ),
-        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p =>
-            p.Sum.Transactions
-        ),
+        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p => p.Sum.ServerAssignments),
+        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p => p.Sum.Transactions),
         new("dcp.pool.queries", "{query}", Counter, "Completed queries.", p => p.Sum.Queries),
-        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p =>
-            p.Sum.ClientParses
-        ),
+        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p => p.Sum.ClientParses),
         new("dcp.pool.server.parses", "{message}", Counter, "Statements prepared on server connections.", p =>
             p.Sum.ServerParses
         ),
@@ -111,12 +101,8 @@ internal static class PoolMetrics
             "Transaction retries after SQLSTATE 40001 (retry_transactions).",
             p => p.Sum.TransactionReruns
         ),
-        new(
-            "dcp.pool.transaction.recovered",
-            "{transaction}",
-            Counter,
-            "Transactions committed on retry.",
-            p => p.Sum.TransactionsRecovered
+        new("dcp.pool.transaction.recovered", "{transaction}", Counter, "Transactions committed on retry.", p =>
+            p.Sum.TransactionsRecovered
         ),
         new(
             "dcp.pool.transaction.given_up",
@@ -142,29 +128,15 @@ internal static class PoolMetrics
             "Requests retried on another connection because they never started (retry_drained).",
             p => p.Sum.Reruns
         ),
-        new(
-            "dcp.pool.state.questions",
-            "{question}",
-            Counter,
-            "Session state queries sent by dcp.",
-            p => p.Sum.StateQuestions
+        new("dcp.pool.state.questions", "{question}", Counter, "Session state queries sent by dcp.", p =>
+            p.Sum.StateQuestions
         ),
-        new(
-            "dcp.pool.state.cleanings",
-            "{cleaning}",
-            Counter,
-            "Server connection resets.",
-            p => p.Sum.Cleanings
-        ),
+        new("dcp.pool.state.cleanings", "{cleaning}", Counter, "Server connection resets.", p => p.Sum.Cleanings),
         new("dcp.pool.state.restores", "{restore}", Counter, "Times that a client's settings were restored.", p =>
             p.Sum.Restores
         ),
-        new(
-            "dcp.pool.state.own_answers",
-            "{request}",
-            Counter,
-            "Resets and SETs that dcp answered itself.",
-            p => p.Sum.OwnAnswers
+        new("dcp.pool.state.own_answers", "{request}", Counter, "Resets and SETs that dcp answered itself.", p =>
+            p.Sum.OwnAnswers
         ),
         new(
             "dcp.pool.listen.notifications",

@@ -15,12 +15,7 @@ internal static class ProblemMetrics
         );
         foreach (var kind in Enum.GetValues<ProblemKind>())
             now.Add(problems.NowOf(kind), ("kind", kind.ToString().ToLowerInvariant()));
-        MetricFamily lost = new(
-            "dcp.log.lost",
-            "{line}",
-            MetricType.Counter,
-            "Log lines that could not be written."
-        );
+        MetricFamily lost = new("dcp.log.lost", "{line}", MetricType.Counter, "Log lines that could not be written.");
         lost.Add(problems.CountOf(ProblemKind.Log));
         return [now, lost];
     }

@@ -20,9 +20,7 @@ internal static class TargetMetrics
         new("dcp.frontend.sent", "By", Counter, "Bytes to clients.", f => f.Sent),
         new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.Denied),
         new("dcp.frontend.errors", "{connection}", Counter, "Clients that reached no server.", f => f.Failed),
-        new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f =>
-            f.Retries
-        ),
+        new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f => f.Retries),
     ];
 
     private static readonly Metric<(Member Member, TimeProvider Clock)>[] s_ofTargets =

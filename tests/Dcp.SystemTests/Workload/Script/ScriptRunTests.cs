@@ -304,7 +304,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string complaint)
     {
         var script = Write("wrong.sql", text);
-        var failed = await Assert.ThrowsAsync<WorkloadFailedException>(() =>
+        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
             RunAsync(script, Uri("app"), iterations: 3)
         );
 
@@ -315,7 +315,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     public async Task A_script_that_begins_transactions_is_not_run_inside_of_another()
     {
         var script = Write("begins.sql", "begin;\nselect 1;\nend;");
-        var refused = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
             RunAsync(script, Uri("app"), autocommit: false)
         );
 

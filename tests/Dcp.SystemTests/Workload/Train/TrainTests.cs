@@ -229,7 +229,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("alter type event_type add value 'LANDSLIDE'");
 
-        var refused = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
             Prepared.InitAsync("train-text", uri, ("events", "6"))
         );
         Assert.Contains(
@@ -244,7 +244,7 @@ public sealed class TrainTests(PostgresFixture postgres)
     public async Task Batch_sizes_that_contradict_each_other_are_refused()
     {
         var (_, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "0"));
-        var refused = await Assert.ThrowsAsync<WorkloadInputException>(() =>
+        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 new RunOptions
                 {

@@ -487,7 +487,11 @@ public sealed class HaproxyImportTests
         "not imported: on-marked-up shutdown-backup-sessions"
     )]
     [InlineData("send-proxy-v2-ssl check", "check=tcp send-proxy-v2", "not imported: ssl of send-proxy-v2-ssl")]
-    [InlineData("check send-proxy-v2-ssl-cn", "check=tcp send-proxy-v2", "not imported: ssl-cn of send-proxy-v2-ssl-cn")]
+    [InlineData(
+        "check send-proxy-v2-ssl-cn",
+        "check=tcp send-proxy-v2",
+        "not imported: ssl-cn of send-proxy-v2-ssl-cn"
+    )]
     [InlineData("send-proxy-v2 check port 1 check-send-proxy", "check=tcp://:1 send-proxy-v2 check-send-proxy")]
     public void A_word_takes_its_own_value_and_no_more(string words, string ours, params string[] said)
     {

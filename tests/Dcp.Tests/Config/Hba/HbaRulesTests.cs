@@ -82,7 +82,10 @@ public sealed class HbaRulesTests
         );
 
     [Theory]
-    [InlineData("nothost all all all md5", "invalid connection type \"nothost\"; expected local, host, hostssl or hostnossl")]
+    [InlineData(
+        "nothost all all all md5",
+        "invalid connection type \"nothost\"; expected local, host, hostssl or hostnossl"
+    )]
     [InlineData("host", "missing database")]
     [InlineData("host all", "missing user")]
     [InlineData("host all all", "missing address")]
@@ -92,22 +95,22 @@ public sealed class HbaRulesTests
     [InlineData("host all all 10.0.0.0/33 md5", "is not an IP address")]
     [InlineData("host all all example.com md5", "host names are not supported")]
     [InlineData("host all all 10.0.0.0 md5", "requires a CIDR prefix length")]
-    [InlineData(
-        "host all +staff all md5",
-        "+staff: matching by role membership is not supported"
-    )]
+    [InlineData("host all +staff all md5", "+staff: matching by role membership is not supported")]
     [InlineData("host all /a( all md5", "invalid regular expression")]
     [InlineData("host /(a)\\1 all all md5", "invalid regular expression")]
     [InlineData("host @missing all all md5", "cannot read file missing")]
     [InlineData("host all all all peer", "peer authentication is only supported on local sockets")]
     [InlineData("local all all cert", "cert authentication requires a TLS connection")]
     [InlineData("local all all gss", "gss authentication is not supported on local sockets")]
-    [InlineData("host all all all gss include_realm=maybe", "invalid option \"include_realm=maybe\" for this authentication method")]
+    [InlineData(
+        "host all all all gss include_realm=maybe",
+        "invalid option \"include_realm=maybe\" for this authentication method"
+    )]
     [InlineData("host all all all md5 krb_realm=X", "invalid option \"krb_realm=X\" for this authentication method")]
     [InlineData("host all all all gss map=nowhere", "auth_ident_file has no map \"nowhere\"")]
     [InlineData("local all all peer map=nowhere", "auth_ident_file has no map \"nowhere\"")]
     [InlineData("host all all all md5 speed=high", "invalid option \"speed=high\" for this authentication method")]
-    [InlineData("host all \"all all md5", "a quote is not closed")]
+    [InlineData("host all \"all all md5", "unterminated quote")]
     public void A_bad_line_is_reported_and_left_out(string line, string expected)
     {
         var rules = Rules($"{line}\nhost all all all trust", out var problems);

@@ -100,7 +100,11 @@ public sealed class TlsHandshakeTests : IDisposable
         if (!accepted)
         {
             Assert.Equal(TlsFailure.Name, _pair.ClientResult.Failure);
-            Assert.Contains("not for elsewhere.example.com", _pair.ClientResult.Error, StringComparison.Ordinal);
+            Assert.Contains(
+                "does not match host name elsewhere.example.com",
+                _pair.ClientResult.Error,
+                StringComparison.Ordinal
+            );
         }
 
         _pair.Settle();

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Workloads;
 using Dcp.Workload.Workloads.Flights;
 
@@ -59,6 +58,6 @@ public sealed class FlightsWorkloadTests
         Assert.Equal("DEPARTED", FlightPhase.Next("BOARDING"));
         Assert.Equal("ARRIVED", FlightPhase.Next("DEPARTED"));
         Assert.Equal("ARRIVED", FlightPhase.Next("ARRIVED"));
-        Assert.Throws<WorkloadFailedException>(() => FlightPhase.Next("LOST"));
+        Assert.Throws<OutsideFailedException>(() => FlightPhase.Next("LOST"));
     }
 }

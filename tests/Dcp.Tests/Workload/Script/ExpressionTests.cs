@@ -112,7 +112,7 @@ public sealed class ExpressionTests
     [Fact]
     public void Parentheses_without_end_are_refused_and_no_stack_overflows() =>
         Assert.Contains(
-            "100 parentheses",
+            "more than 100 levels",
             Assert.Throws<ScriptException>(() => ExpressionParser.Parse(new string('(', 100_000))).Message,
             StringComparison.Ordinal
         );

@@ -1,5 +1,4 @@
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Workloads;
 using Dcp.Workload.Workloads.Script;
 
@@ -52,10 +51,7 @@ public sealed class ScriptFileTests : IDisposable
         if (complaint is null)
             Assert.Equal("select 1;\r\nselect 'Zürich';\r\n", TextFile.Decode("a.sql", bytes));
         else
-            Assert.Equal(
-                complaint,
-                Assert.Throws<WorkloadInputException>(() => TextFile.Decode("a.sql", bytes)).Message
-            );
+            Assert.Equal(complaint, Assert.Throws<BadInputException>(() => TextFile.Decode("a.sql", bytes)).Message);
     }
 
     [Fact]
@@ -70,17 +66,14 @@ public sealed class ScriptFileTests : IDisposable
         Assert.Equal(["a", "c", "scale", "random_seed", "txn_pooling"], workload.Arguments.Select(a => a.Name));
         Assert.Equal([null, null, "1"], workload.Arguments.Take(3).Select(a => a.Default));
         Assert.Equal($"variable :c at {file}:2", workload.Arguments[1].Meaning);
-        var refused = Assert.Throws<WorkloadInputException>(() =>
+        var refused = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["a"] = "1" })
         );
         Assert.Equal($"argument c is required: variable :c at {file}:2", refused.Message);
-        refused = Assert.Throws<WorkloadInputException>(() =>
+        refused = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["client_id"] = "1" })
         );
-        Assert.Equal(
-            "unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling",
-            refused.Message
-        );
+        Assert.Equal("unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling", refused.Message);
     }
 
     [Theory]
@@ -114,7 +107,7 @@ public sealed class ScriptFileTests : IDisposable
     }
 
     private static string Refused(string name) =>
-        Assert.Throws<WorkloadInputException>(() => WorkloadRegistry.Find(name)).Message;
+        Assert.Throws<BadInputException>(() => WorkloadRegistry.Find(name)).Message;
 
     private string Write(string name, string text)
     {

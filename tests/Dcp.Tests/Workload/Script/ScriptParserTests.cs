@@ -1,6 +1,5 @@
 using CsCheck;
 using Dcp.Terminal;
-using Dcp.Workload;
 using Dcp.Workload.Workloads.Script;
 
 namespace Dcp.Tests.Workload.Script;
@@ -133,7 +132,7 @@ public sealed class ScriptParserTests
     public void Unsupported_commands_are_refused_with_their_line(string text, string complaint) =>
         Assert.StartsWith(
             complaint,
-            Assert.Throws<WorkloadInputException>(() => ScriptParser.Parse("t.sql", text)).Message,
+            Assert.Throws<BadInputException>(() => ScriptParser.Parse("t.sql", text)).Message,
             StringComparison.Ordinal
         );
 
@@ -151,7 +150,7 @@ public sealed class ScriptParserTests
                 {
                     ScriptParser.Parse("t.sql", text);
                 }
-                catch (WorkloadInputException e)
+                catch (BadInputException e)
                 {
                     Assert.StartsWith("t.sql:", e.Message, StringComparison.Ordinal);
                 }

@@ -13,7 +13,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
     /// preceding URI.
     /// </summary>
     /// <param name="option">The option's name, for error messages.</param>
-    /// <exception cref="WorkloadInputException">The syntax is invalid, or a name occurs twice.</exception>
+    /// <exception cref="BadInputException">The syntax is invalid, or a name occurs twice.</exception>
     public static IReadOnlyList<(string Name, string Uri)> Split(string option, IEnumerable<string> given)
     {
         List<(string Name, string Uri)> pairs = [];
@@ -31,7 +31,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
             else if (pairs.Count > 0)
                 pairs[^1] = pairs[^1] with { Uri = $"{pairs[^1].Uri},{piece}" };
             else
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"{option}: expected a comma-separated list of NAME=URI, "
                         + "such as direct=postgresql://app@127.0.0.1:5432/app"
                 );
@@ -40,18 +40,18 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         foreach (var (name, _) in pairs)
         {
             if (!RunResultFile.IsValidName(name))
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"{option}: invalid target name '{name}'; use letters, digits, '.', '_' and '-'"
                 );
             if (pairs.Count(p => p.Name == name) > 1)
-                throw new WorkloadInputException($"{option}: '{name}' is given twice");
+                throw new BadInputException($"{option}: '{name}' is given twice");
         }
 
         return pairs;
     }
 
     /// <summary>Matches targets with their consoles.</summary>
-    /// <exception cref="WorkloadInputException">A console belongs to an unknown target.</exception>
+    /// <exception cref="BadInputException">A console belongs to an unknown target.</exception>
     public static IReadOnlyList<ComparisonTarget> Combine(
         IReadOnlyList<(string Name, string Uri)> targets,
         IReadOnlyList<(string Name, string Uri)> consoles
@@ -60,7 +60,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         foreach (var (name, _) in consoles)
         {
             if (targets.All(t => t.Name != name))
-                throw new WorkloadInputException(
+                throw new BadInputException(
                     $"console: '{name}' is not one of the targets: {string.Join(", ", targets.Select(t => t.Name))}"
                 );
         }

@@ -10,7 +10,7 @@ namespace Dcp.Workload.Running.Comparing;
 internal sealed class WorkloadComparison(TimeProvider time)
 {
     /// <summary>Runs until done or canceled. A target that fails is tried again in the next round.</summary>
-    /// <exception cref="WorkloadInputException">The options are invalid.</exception>
+    /// <exception cref="BadInputException">The options are invalid.</exception>
     public async Task<ComparisonResult> RunAsync(
         ComparisonOptions options,
         IComparisonObserver observer,
@@ -76,7 +76,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
             var failures = RunFailures.Of(result) is { AreTooMany: true } many ? many.ToString() : null;
             return new ComparedRun(target.Name, round, result, result.Partial ?? failures, target.IsControl);
         }
-        catch (WorkloadFailedException e)
+        catch (OutsideFailedException e)
         {
             return new ComparedRun(target.Name, round, null, e.Message, target.IsControl);
         }
@@ -85,11 +85,11 @@ internal sealed class WorkloadComparison(TimeProvider time)
     private static void Check(ComparisonOptions options)
     {
         if (options.Targets.Count is < 2 or > ComparisonOptions.MaximumTargets)
-            throw new WorkloadInputException($"targets: expected 2 to {ComparisonOptions.MaximumTargets}");
+            throw new BadInputException($"targets: expected 2 to {ComparisonOptions.MaximumTargets}");
         if (options.Rounds is < 1 or > ComparisonOptions.MaximumRounds)
-            throw new WorkloadInputException($"rounds: must be between 1 and {ComparisonOptions.MaximumRounds}");
+            throw new BadInputException($"rounds: must be between 1 and {ComparisonOptions.MaximumRounds}");
         if (options.Work is { Iterations: null, Duration: null, Schedule.Count: 0 })
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 "iterations or duration: a comparison needs one of them, so that each run ends"
             );
         foreach (var target in options.Targets)
@@ -99,13 +99,13 @@ internal sealed class WorkloadComparison(TimeProvider time)
                 var plan = RunPlan.Check(options.RunOf(target, 1));
                 var name = $"{options.Name ?? plan.Workload.Name}.{target.Name}.r{options.Rounds}";
                 if (!RunResultFile.IsValidName(name))
-                    throw new WorkloadInputException(
+                    throw new BadInputException(
                         $"name: invalid run name '{name}'; use up to 100 letters, digits, '.', '_' and '-'"
                     );
             }
-            catch (WorkloadInputException e)
+            catch (BadInputException e)
             {
-                throw new WorkloadInputException($"{target.Name}: {e.Message}", e);
+                throw new BadInputException($"{target.Name}: {e.Message}", e);
             }
         }
     }

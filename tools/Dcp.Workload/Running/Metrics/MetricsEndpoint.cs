@@ -34,7 +34,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     }
 
     /// <param name="place">A port on 127.0.0.1, or <c>address:port</c>, where <c>*</c> means all addresses.</param>
-    /// <exception cref="WorkloadInputException">The address is invalid or cannot be bound.</exception>
+    /// <exception cref="BadInputException">The address is invalid or cannot be bound.</exception>
     public static MetricsEndpoint Listen(string place)
     {
         var colon = place.LastIndexOf(':');
@@ -47,7 +47,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             || host.Length == 0
             || host.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('.' or '-' or ':' or '[' or ']' or '*'))
         )
-            throw new WorkloadInputException($"port: '{place}' is invalid; use a port (1 to 65535) or ADDRESS:PORT");
+            throw new BadInputException($"port: '{place}' is invalid; use a port (1 to 65535) or ADDRESS:PORT");
 
         try
         {
@@ -57,7 +57,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            throw new WorkloadInputException($"port: cannot listen on {place}: {e.Message}", e);
+            throw new BadInputException($"port: cannot listen on {place}: {e.Message}", e);
         }
     }
 

@@ -73,12 +73,7 @@ internal static class RunExposition
                 error.Count
             );
 
-        One(
-            "dcp_workload_retries_total",
-            "counter",
-            "Transactions retried after a retryable error.",
-            run.Retries
-        );
+        One("dcp_workload_retries_total", "counter", "Transactions retried after a retryable error.", run.Retries);
         One("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", run.Reconnects);
         One("dcp_workload_connections", "gauge", "Target number of connections.", run.Connections);
         One("dcp_workload_connections_open", "gauge", "Open connections.", run.OpenConnections);

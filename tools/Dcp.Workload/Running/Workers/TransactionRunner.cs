@@ -24,7 +24,7 @@ internal sealed class TransactionRunner(
     /// The cycle's schedule lag under a target rate. It counts toward latency, because a user would have waited for it
     /// too.
     /// </param>
-    /// <exception cref="WorkloadFailedException">The error is one that every client would hit.</exception>
+    /// <exception cref="OutsideFailedException">The error is one that every client would hit.</exception>
     /// <exception cref="OperationCanceledException">The run was abandoned during a retry delay.</exception>
     public async Task<TransactionOutcome> RunAsync(
         WorkloadTransaction transaction,
@@ -67,7 +67,7 @@ internal sealed class TransactionRunner(
             if (isMeasured)
                 statistics.Errors.Add(transaction.Name, error);
             if (error.IsFatal)
-                throw new WorkloadFailedException(Explain(transaction, error));
+                throw new OutsideFailedException(Explain(transaction, error));
             return connection.Connection.State == ConnectionState.Open
                 ? TransactionOutcome.Failed
                 : TransactionOutcome.Lost;

@@ -85,7 +85,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         {
             // The run ended while this client was waiting, so nothing is in progress.
         }
-        catch (WorkloadFailedException e)
+        catch (OutsideFailedException e)
         {
             _context.Fail(e.Message);
         }

@@ -11,7 +11,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
     private readonly List<IWorkerChannel> _channels = [];
 
     /// <summary>Starts the workers and sends them their settings.</summary>
-    /// <exception cref="WorkloadFailedException">A worker could not be started.</exception>
+    /// <exception cref="OutsideFailedException">A worker could not be started.</exception>
     public void Start(IWorkerLauncher launcher, RunPlan plan)
     {
         for (var index = 0; index < plan.Workers; index++)
@@ -21,7 +21,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
     }
 
     /// <summary>Waits until the workers have opened all connections, and aggregates the connect times.</summary>
-    /// <exception cref="WorkloadFailedException">A worker exited or cannot reach the database.</exception>
+    /// <exception cref="OutsideFailedException">A worker exited or cannot reach the database.</exception>
     public async Task WaitUntilOpenAsync(RunAggregate aggregate, CancellationToken cancellation)
     {
         // A worker's first report confirms that it has reached the database.
@@ -61,7 +61,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
             report = await ReadAsync(channel);
             aggregate.Add(index, report);
             if (report.Final)
-                throw new WorkloadFailedException(report.Failure ?? "a worker exited before its first cycle");
+                throw new OutsideFailedException(report.Failure ?? "a worker exited before its first cycle");
         } while (!isAwaited(report));
     }
 
@@ -81,7 +81,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
             Close(channel);
             return report.Failure ?? await channel.CompleteAsync();
         }
-        catch (Exception e) when (e is WorkloadFailedException or IOException)
+        catch (Exception e) when (e is OutsideFailedException or IOException)
         {
             aggregate.Leave(index);
             Stop();
@@ -114,15 +114,15 @@ internal sealed class WorkerGroup : IAsyncDisposable
     {
         var line = await channel.Output.ReadLineAsync();
         if (line is null)
-            throw new WorkloadFailedException(await channel.CompleteAsync() ?? "a worker exited without a result");
+            throw new OutsideFailedException(await channel.CompleteAsync() ?? "a worker exited without a result");
         try
         {
             return JsonSerializer.Deserialize(line, WorkerJson.Default.WorkerReport)
-                ?? throw new WorkloadFailedException("a worker sent an empty report");
+                ?? throw new OutsideFailedException("a worker sent an empty report");
         }
         catch (JsonException e)
         {
-            throw new WorkloadFailedException($"a worker sent an invalid report: {line}", e);
+            throw new OutsideFailedException($"a worker sent an invalid report: {line}", e);
         }
     }
 

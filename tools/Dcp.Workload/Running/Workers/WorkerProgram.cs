@@ -31,7 +31,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         {
             await RunAsync(settings);
         }
-        catch (Exception e) when (e is WorkloadFailedException or WorkloadInputException || DatabaseError.IsExpected(e))
+        catch (Exception e) when (e is OutsideFailedException or BadInputException || DatabaseError.IsExpected(e))
         {
             await WriteAsync(WorkerReport.Failed(e.Message));
         }

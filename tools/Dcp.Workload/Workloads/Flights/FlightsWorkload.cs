@@ -127,7 +127,7 @@ internal sealed class FlightsWorkload : IWorkload
         var catalog = needsCatalog ? await FlightsCatalog.ReadAsync(connection, cancellation) : null;
         return rows > 0
             ? new FlightsRun(arguments, rows, new FlightsStatements(dialect, autocommit), catalog)
-            : throw new WorkloadFailedException($"table flights is empty; run 'dcp workload init {Name}' to load it");
+            : throw new OutsideFailedException($"table flights is empty; run 'dcp workload init {Name}' to load it");
     }
 
     public Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(

@@ -29,9 +29,7 @@ internal static class Distributions
     {
         Check(from, to);
         if (!(parameter >= LeastGaussian))
-            throw new ScriptException(
-                $"random_gaussian parameter must be at least {LeastGaussian}, got {parameter}"
-            );
+            throw new ScriptException($"random_gaussian parameter must be at least {LeastGaussian}, got {parameter}");
 
         // Box-Muller transform. Out-of-range values, at most 1 in 20, are redrawn.
         double deviation;
@@ -81,9 +79,7 @@ internal static class Distributions
     private static void Check(long from, long to)
     {
         if (from > to)
-            throw new ScriptException(
-                $"random range {from} to {to} is empty: the lower bound must come first"
-            );
+            throw new ScriptException($"random range {from} to {to} is empty: the lower bound must come first");
         if (to == long.MaxValue || to - (double)from >= long.MaxValue)
             throw new ScriptException($"random range {from} to {to} is too large");
     }

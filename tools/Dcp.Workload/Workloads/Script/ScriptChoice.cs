@@ -22,7 +22,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         || name.Split(',', '+')
             .Any(part => CutWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
 
-    /// <exception cref="WorkloadInputException">A file is unreadable or has a syntax error.</exception>
+    /// <exception cref="BadInputException">A file is unreadable or has a syntax error.</exception>
     public static IReadOnlyList<ScriptChoice> Read(string list)
     {
         ScriptChoice[] choices = Directory.Exists(list)
@@ -33,12 +33,12 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
             .GroupBy(file => file.Name)
             .FirstOrDefault(same => same.Count() > 1 || same.Key.StartsWith("__", StringComparison.Ordinal));
         if (taken is not null)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"{taken.Last().Path}: the name '{taken.Key}' is already taken; transactions are named after files"
             );
         return choices.Any(choice => choice.Weight > 0)
             ? choices
-            : throw new WorkloadInputException("at least one script must have a weight greater than 0");
+            : throw new BadInputException("at least one script must have a weight greater than 0");
     }
 
     private static ScriptChoice ReadOne(string part)
@@ -62,7 +62,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         ];
         return files.Length > 0
             ? files
-            : throw new WorkloadInputException(
+            : throw new BadInputException(
                 $"{directory}: no scripts found; expected .sql files other than {InitName} and {VerifyName}"
             );
     }
@@ -80,6 +80,6 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         return
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight) && weight <= MostWeight
             ? weight
-            : throw new WorkloadInputException($"{path}@{text}: the weight must be between 0 and {MostWeight}");
+            : throw new BadInputException($"{path}@{text}: the weight must be between 0 and {MostWeight}");
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>Runs a script's commands on a connection.</summary>
 internal sealed class ScriptExecutor(TimeProvider time)
 {
-    /// <exception cref="WorkloadFailedException">
+    /// <exception cref="OutsideFailedException">
     /// A command failed to evaluate. The message includes the line number.
     /// </exception>
     public async Task RunAsync(
@@ -51,7 +51,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
             }
             catch (ScriptException e)
             {
-                throw new WorkloadFailedException($"{file.Path}:{command.Line}: {e.Message}", e);
+                throw new OutsideFailedException($"{file.Path}:{command.Line}: {e.Message}", e);
             }
         }
     }

@@ -37,13 +37,13 @@ internal sealed class ScriptFile
     /// </summary>
     public bool IsOneTransaction => Count(Commands, isInside: false).Transactions == 1;
 
-    /// <exception cref="WorkloadInputException">The file is unreadable or has a syntax error.</exception>
+    /// <exception cref="BadInputException">The file is unreadable or has a syntax error.</exception>
     public static ScriptFile Read(string path)
     {
         var text = TextFile.Read(path);
         return text.Length <= MostLength
             ? new ScriptFile(path, ScriptParser.Parse(path, text))
-            : throw new WorkloadInputException($"{path}: script is longer than {MostLength} characters");
+            : throw new BadInputException($"{path}: script is longer than {MostLength} characters");
     }
 
     /// <summary>The variables that the script uses before they are set, with the line of their first use.</summary>

@@ -23,7 +23,7 @@ internal sealed class ScriptParser
     private ScriptParser(string file, string text) => _text = new ScriptText(file, text);
 
     /// <param name="file">Name for error messages.</param>
-    /// <exception cref="WorkloadInputException">
+    /// <exception cref="BadInputException">
     /// The script has a syntax error. The message includes the file, the line and the expected syntax.
     /// </exception>
     public static IReadOnlyList<ScriptCommand> Parse(string file, string text)

@@ -30,10 +30,9 @@ internal sealed class ScriptText(string file, string text)
         }
     }
 
-    public static WorkloadInputException Error(string file, int line, string message) =>
-        new($"{file}:{line}: {message}");
+    public static BadInputException Error(string file, int line, string message) => new($"{file}:{line}: {message}");
 
-    public WorkloadInputException Error(int line, string message) => Error(file, line, message);
+    public BadInputException Error(int line, string message) => Error(file, line, message);
 
     /// <summary>Skips whitespace and comments.</summary>
     public void SkipBlanks()

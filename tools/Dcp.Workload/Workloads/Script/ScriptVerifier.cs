@@ -19,7 +19,7 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
                 .Commands.Select(command =>
                     command is ScriptCommand.Sql { Variables.Count: 0, Boundary: TransactionBoundary.None } sql
                         ? sql
-                        : throw new WorkloadInputException(
+                        : throw new BadInputException(
                             $"{path}:{command.Line}: only queries without variables are allowed here; "
                                 + "each must select the rows that violate a rule"
                         )

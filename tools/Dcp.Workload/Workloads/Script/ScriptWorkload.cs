@@ -67,12 +67,12 @@ internal sealed class ScriptWorkload : IWorkload
     )
     {
         if (!File.Exists(InitPath))
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"scripts do not create tables: create them yourself, or put the SQL in {InitPath}"
             );
         var file = ScriptFile.Read(InitPath);
         if (FindNeeds(new ScriptChoice(1, [file])).FirstOrDefault() is (string variable, string place))
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"{place}: variable :{variable} is not set; only :scale is predefined, so set it with \\set"
             );
         progress.Report($"running {InitPath}");
@@ -94,7 +94,7 @@ internal sealed class ScriptWorkload : IWorkload
     )
     {
         if (!autocommit && _files.FirstOrDefault(f => f.HasTransactions) is ScriptFile file)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"{file.Path}: begins its own transaction, so it cannot run with --no-autocommit"
             );
 
@@ -119,7 +119,7 @@ internal sealed class ScriptWorkload : IWorkload
     ) =>
         File.Exists(VerifyPath)
             ? new ScriptVerifier(VerifyPath, connection).RunAsync(cancellation)
-            : throw new WorkloadInputException($"there is nothing to verify: {VerifyPath} does not exist");
+            : throw new BadInputException($"there is nothing to verify: {VerifyPath} does not exist");
 
     /// <summary>The seeds are chosen once per run, passed to all workers, and recorded in the result.</summary>
     private IEnumerable<WorkloadArgument> Seeds()

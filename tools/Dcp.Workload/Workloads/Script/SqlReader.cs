@@ -15,7 +15,7 @@ internal sealed class SqlReader(ScriptText script)
     private readonly List<string> _variables = [];
 
     /// <summary>Reads the command at the current position.</summary>
-    /// <exception cref="WorkloadInputException">The command is unterminated or uses unsupported syntax.</exception>
+    /// <exception cref="BadInputException">The command is unterminated or uses unsupported syntax.</exception>
     public ScriptCommand.Sql Read()
     {
         var line = script.Line;

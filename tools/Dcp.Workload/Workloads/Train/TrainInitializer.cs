@@ -59,7 +59,7 @@ internal sealed class TrainInitializer(
         if (labels.Count == 0)
             await ExecuteAsync(TrainSchema.CreateType, cancellation);
         else if (!labels.SequenceEqual(TrainEvent.Types))
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 "type event_type already exists with different values: drop it, or use another database"
             );
     }

@@ -77,7 +77,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         var least = arguments.Int(TrainArguments.MinBatchSize);
         var most = arguments.Int(TrainArguments.MaxBatchSize);
         if (least > most)
-            throw new WorkloadInputException(
+            throw new BadInputException(
                 $"argument {TrainArguments.MinBatchSize}: {least} exceeds {TrainArguments.MaxBatchSize} ({most})"
             );
 

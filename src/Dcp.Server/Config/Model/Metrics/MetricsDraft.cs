@@ -53,10 +53,7 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
     public MetricsConfig Build()
     {
         if (!_settings.Has(MetricsKeys.Endpoint) && !_settings.Has(MetricsKeys.TracesEndpoint))
-            problems.Error(
-                at,
-                "[metrics] requires otlp_endpoint, such as otlp_endpoint = http://127.0.0.1:4318"
-            );
+            problems.Error(at, "[metrics] requires otlp_endpoint, such as otlp_endpoint = http://127.0.0.1:4318");
         if (_headers.Count > 0)
         {
             foreach (var open in Unencrypted().Distinct())
