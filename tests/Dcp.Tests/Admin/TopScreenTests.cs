@@ -29,7 +29,7 @@ public sealed class TopScreenTests
         );
 
         Assert.Contains(
-            "app   u           4        3     2.5s       2     1    10    50        100         0      0  transaction",
+            "app   u           4        3     2.5s       2     1    10    50        100          0      0  transaction",
             screen,
             StringComparison.Ordinal
         );

@@ -18,7 +18,6 @@ public sealed class SizeTests
     private static readonly Dictionary<string, int> s_longTypes = new()
     {
         ["Dcp.Server.Targets.TargetSet"] = 670,
-        ["Dcp.Server.Session.ClientRelay"] = 605,
         ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
         ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,
     };
@@ -35,7 +34,6 @@ public sealed class SizeTests
         ["Dcp.SystemTests.Cluster.GroupTests.A_limit_of_all_nodes_goes_where_it_is_needed_and_is_never_exceeded"] = 84,
         ["Dcp.SystemTests.Web.HaproxyCsvTests.Columns_stand_where_HAProxy_has_them_and_rows_say_the_same"] = 92,
         ["Dcp.SystemTests.Workload.Train.TrainVerifyTests.Verification_counts_and_names_damaged_rows"] = 72,
-        ["Dcp.SystemTests.Workload.WorkloadCommandTests.An_error_is_one_line_and_an_exit_code"] = 82,
         ["Dcp.Tests.Admin.ShowTests.Databases_shows_entries_with_what_holds_for_them"] = 74,
         ["Dcp.Tests.Cluster.Budgets.BudgetSimulationTests.Schedule.Act"] = 87,
         ["Dcp.Tests.Config.ChecksTests.Settings_that_do_not_go_together_are_reported"] = 96,

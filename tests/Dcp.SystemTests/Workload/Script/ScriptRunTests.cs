@@ -373,7 +373,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         var list = await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", "list", script]);
 
         Assert.Matches(
-            "(?m)^a +\\(needed\\) +any text or number +variable :a at .*a.sql:1$",
+            "(?m)^a +required +any text or number +variable :a at .*a.sql:1$",
             list.EnsureSuccess().Output
         );
         Assert.Matches("(?m)^scale +1 +1 to 2147483647 ", list.Output);
