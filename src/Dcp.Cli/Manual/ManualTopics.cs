@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Dcp.Cli.Manual;
 
 /// <summary>
-/// The documentation, which is part of the program. Pages are found by their name, or by a word that they explain, such
+/// The documentation, which is part of the program. Pages are found by name or title, or by a word that they explain, such
 /// as a setting, a column or a message.
 /// </summary>
 internal static partial class ManualTopics
@@ -15,6 +15,18 @@ internal static partial class ManualTopics
 
     /// <summary>Pages with tables that explain things by their names; their texts come first.</summary>
     private static readonly string[] s_reference = ["settings", "show", "messages", "monitoring", "limits"];
+
+    /// <summary>Other names of pages: those that they had in a release, and two for the index.</summary>
+    private static readonly Dictionary<string, string> s_aliases = new()
+    {
+        ["manual"] = Index,
+        ["topics"] = Index,
+        ["balancing"] = "load-balancing",
+        ["cluster-at-night"] = "cluster-runbook",
+        ["cluster-faults"] = "failover",
+        ["reads"] = "read-write-splitting",
+        ["retry"] = "retries",
+    };
 
     /// <summary>Names of the pages.</summary>
     internal static IReadOnlyList<string> Pages { get; } =
@@ -30,10 +42,13 @@ internal static partial class ManualTopics
     /// <summary>The manual's text about a topic, or a notice that there is none.</summary>
     internal static IReadOnlyList<PageBlock> Find(string topic)
     {
-        var name = topic is "manual" or "topics" ? Index : topic.Replace(' ', '-').ToLowerInvariant();
+        var name = NameOf(topic);
+        name = s_aliases.GetValueOrDefault(name, name);
         if (Pages.Contains(name))
             return Read(name);
         var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
+        if (pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && NameOf(title.Text) == name).Blocks is { } titled)
+            return titled;
         PageBlock[] rows = [.. pages.SelectMany(page => Choose(page.Name, page.Blocks, row => IsNamed(row[0], topic)))];
         if (rows.Length > 0)
             return rows;
@@ -45,8 +60,10 @@ internal static partial class ManualTopics
         ];
         return texts.Length > 0
             ? texts
-            : [new PageBlock.Missing($"The manual has nothing about {topic}. `dcp help manual` lists its pages.")];
+            : [new PageBlock.Missing($"No manual entry for {topic}. `dcp help manual` lists all pages.")];
     }
+
+    private static string NameOf(string topic) => topic.Replace(' ', '-').Replace('/', '-').ToLowerInvariant();
 
     /// <summary>
     /// Finds matching rows of tables, and paragraphs that contain a text, each under the name of its page.

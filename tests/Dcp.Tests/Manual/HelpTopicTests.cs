@@ -9,7 +9,14 @@ public sealed class HelpTopicTests
     [Theory]
     [InlineData("troubleshooting", "Troubleshooting")]
     [InlineData("Replacing PgBouncer", "Replacing PgBouncer")]
-    [InlineData("manual", "The manual of dcp")]
+    [InlineData("manual", "The dcp manual")]
+    [InlineData("Read/write splitting", "Read/write splitting")]
+    [InlineData("error messages", "Error messages")]
+    [InlineData("balancing", "Load balancing")]
+    [InlineData("cluster-at-night", "Cluster runbook")]
+    [InlineData("cluster-faults", "Failover")]
+    [InlineData("reads", "Read/write splitting")]
+    [InlineData("retry", "Retries")]
     public void A_page_is_found_by_its_name(string topic, string title) =>
         Assert.StartsWith(title, Help(topic), StringComparison.OrdinalIgnoreCase);
 
@@ -39,7 +46,7 @@ public sealed class HelpTopicTests
     [Fact]
     public void Unknown_words_lead_to_the_list_of_pages() =>
         Assert.StartsWith(
-            "The manual has nothing about no such thing.",
+            "No manual entry for no such thing.",
             Help("no such thing"),
             StringComparison.Ordinal
         );
