@@ -19,6 +19,6 @@ public sealed class HelpTests
         var help = await Tool.RunAsync(await DcpBinary.PathAsync(), ["help", "no such topic"]);
 
         Assert.Equal(2, help.ExitCode);
-        Assert.StartsWith("The manual has nothing about no such topic.", help.Output, StringComparison.Ordinal);
+        Assert.StartsWith("No manual entry for no such topic.", help.Output, StringComparison.Ordinal);
     }
 }

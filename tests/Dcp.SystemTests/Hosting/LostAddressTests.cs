@@ -101,7 +101,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         );
 
         Assert.Contains(
-            $"cannot listen on {socket}: Permission denied; dcp tries",
+            $"cannot listen on {socket}: Permission denied; retrying",
             pooler.Log,
             StringComparison.Ordinal
         );
