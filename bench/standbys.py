@@ -1,4 +1,4 @@
-"""The common part of bench/reads and bench/lag: a scratch PostgreSQL with standbys, and dcp in front of them."""
+"""Shared by bench/reads and bench/lag: a temporary PostgreSQL server with standbys, and dcp in front of them."""
 import os
 import subprocess
 import time
@@ -27,7 +27,7 @@ class Postgres(Server):
 
 class Pooler(Server):
     def __init__(self, program, directory, hosts, keys="", entries=("postgres",)):
-        """In front of a primary and its standbys."""
+        """Starts dcp in front of a primary and its standbys."""
         port = free_port()
         name = f"dcp{port}"
         file, mode = os.path.join(directory, f"{name}.ini"), "statement" if hosts[1:] else "off"
@@ -41,7 +41,7 @@ class Pooler(Server):
         super().__init__([program, "serve", "-q", file], port, os.path.join(directory, f"{name}.log"))
 
     def places(self):
-        """The number of requests by their place, from SHOW READS."""
+        """Returns request counts by destination, from SHOW READS."""
         rows = run(["psql", "-X", "-A", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "pgbouncer", "-c", "SHOW READS"]).splitlines()
         names, *cells = [row.split("|") for row in rows if "|" in row]
         return {name: sum(int(row[at]) for row in cells) for at, name in enumerate(names) if at > 1}

@@ -1,4 +1,4 @@
-"""The common part of bench/drivers, bench/frameworks and bench/applications: a scratch PostgreSQL, a pooler in front of it, and a suite that runs on both."""
+"""Shared by the bench scripts: starts a temporary PostgreSQL server and a pooler, and runs a test suite on both."""
 import argparse
 import json
 import os
@@ -39,7 +39,7 @@ def run(command, **more):
 
 
 class Server:
-    """A process that listens, and its log."""
+    """A server process and its log."""
 
     running = []
 
@@ -57,7 +57,7 @@ class Server:
                 return
             except OSError:
                 time.sleep(0.1)
-        fail(f"{command[0]} does not listen after a minute")
+        fail(f"{command[0]} did not start listening within a minute")
 
     def stop(self, how=signal.SIGINT):
         self.running.remove(self)
@@ -95,10 +95,10 @@ def execute(server, database, *statements):
 
 
 def start_pooler(program, directory, mode, database, size=None):
-    """Without a size, the pool has as many servers as any test could want."""
+    """Starts a pooler. The default pool size is large enough for any test."""
     port = free_port()
     file = os.path.join(directory, f"{mode}.ini")
-    # dcp passes on every parameter that the database takes.
+    # dcp forwards every startup parameter that the database accepts.
     ignored = "" if os.path.basename(program) == "dcp" else "ignore_startup_parameters = extra_float_digits\n"
     with open(file, "w", encoding="utf-8") as out:
         out.write(
@@ -114,7 +114,7 @@ def start_pooler(program, directory, mode, database, size=None):
 
 
 def from_trx(file):
-    """The results of dotnet test."""
+    """Parses the results of dotnet test."""
     names = {"Passed": "passed", "Failed": "failed", "NotExecuted": "skipped"}
     root = xml.parse(file).getroot()
     classes = {test.get("id"): test.find("{*}TestMethod").get("className") for test in root.iterfind(".//{*}UnitTest")}
@@ -139,13 +139,13 @@ def variables(port):
 
 
 class Pytest:
-    """PORT in its options and variables stands for the server's."""
+    """A pytest suite. PORT in its options and variables is replaced with the server's port."""
 
     def __init__(self, tests, environment, options, folders=("tests",), schema=()):
         self.tests, self.environment, self.options, self.folders, self.schema = tests, environment, options, folders, schema
 
     def build(self):
-        """Nothing is to be built."""
+        """There is nothing to build."""
 
     def run(self, port, out, only):
         options = [option.replace("PORT", str(port)) for option in self.options]
@@ -162,12 +162,12 @@ def count(results):
 
 
 def measure(suite, options, directory):
-    """Results of each way by test: an outcome, and what was said to it."""
+    """Returns each test's outcome and message, for the direct run and each pool mode."""
     suite.build()
     database = start_postgres(directory)
 
     def run_on(port, way):
-        """On a database that has nothing of earlier tests."""
+        """Runs the suite on a fresh database."""
         execute(database, "postgres", f"drop database if exists {USER} with (force)", f"create database {USER} owner {USER}")
         execute(database, USER, "select 1", *getattr(suite, "schema", ()))
         return suite.run(port, os.path.join(directory, f"{way}.xml"), options.only)
@@ -200,7 +200,7 @@ def main(suites, description):
     if options.pooler is None:
         run([os.path.join(ROOT, "dcp"), "--version"])
         options.pooler = os.path.join(ROOT, "artifacts", "bin", "dcp")
-    options.pooler = shutil.which(options.pooler) or fail(f"{options.pooler} is no program")
+    options.pooler = shutil.which(options.pooler) or fail(f"{options.pooler} is not an executable")
     directory = tempfile.mkdtemp(prefix="suites-")
     if os.geteuid() == 0:
         shutil.chown(directory, "postgres", "postgres")
@@ -227,7 +227,7 @@ def main(suites, description):
         missing = () if options.direct and options.only else sorted(name for name, (outcome, _) in direct.items() if outcome == "passed" and name not in results)
         for name in missing:
             differ += 1
-            print(f"{way}: {name}\n    did not run to its end")
+            print(f"{way}: {name}\n    did not finish")
     if not direct:
-        fail("no test has run")
+        fail("no tests ran")
     sys.exit(1 if differ else 0)

@@ -4,7 +4,7 @@ import pg from "pg";
 
 const [, , , mode, workers, pause] = process.argv;
 const pool = new pg.Pool({ max: Number(workers), ...(mode === "advised" ? { maxLifetimeSeconds: 30 } : {}) });
-// Without a listener, the end of an idle connection would end the process.
+// Without a listener, a closed idle connection would crash the process.
 pool.on("error", () => {});
 process.stdin.on("end", () => process.exit()).resume();
 

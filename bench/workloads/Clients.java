@@ -17,7 +17,7 @@ public class Clients {
         pool.setPassword(variables.get("PGPASSWORD"));
         pool.setMaximumPoolSize(clients);
 
-        // HikariCP connects in the background, which must be over before the measurement.
+        // HikariCP connects in the background, which must finish before the measurement.
         var all = new ArrayList<Connection>();
         while (all.size() < clients) all.add(pool.getConnection());
         for (var connection : all) connection.close();
@@ -49,7 +49,7 @@ public class Clients {
         expect(connection, 7 * account + " read committed", sql, account);
     }
 
-    /** Sets the isolation level as Spring's @Transactional does. HikariCP sets it back afterwards. */
+    /** Sets the isolation level as Spring's @Transactional does. HikariCP resets it afterward. */
     static void write(Connection connection, int client, int step, boolean setsIsolation) throws SQLException {
         if (setsIsolation) connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
         connection.setAutoCommit(false);

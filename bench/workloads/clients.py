@@ -138,7 +138,7 @@ def call_procedure(connection, client, step):
 
 
 def execute_prepared(connection, client, step):
-    """Like HammerDB, it uses the protocol to run a statement that SQL's PREPARE has made."""
+    """Like HammerDB, it binds and executes a statement created with SQL's PREPARE."""
     result = connection.pgconn.exec_prepared(ORDER_STEPS[step % 3].encode(), [b"%d" % client, b"%d" % step])
     expect(result.error_message, b"")
     expect_order_result(int(result.get_value(0, 0)), step)

@@ -1,4 +1,4 @@
--- Three transactions modelled on TPC-C, as functions and as procedures. Each client has its own district.
+-- Three transactions modeled on TPC-C, as functions and as procedures. Each client has its own district.
 CREATE TABLE districts (id int PRIMARY KEY, orders int NOT NULL DEFAULT 0, paid int NOT NULL DEFAULT 0);
 CREATE TABLE stock (district int, item int, quantity int NOT NULL DEFAULT 100000, PRIMARY KEY (district, item));
 CREATE TABLE order_lines (district int, number int, item int, amount int, PRIMARY KEY (district, number, item));
