@@ -198,7 +198,7 @@ internal static class PoolSettings
             Kinds.LimitScope,
             s => s.LimitScope,
             (s, v) => s with { LimitScope = v },
-            "Whether max_db_connections and pool sizes apply per node or cluster-wide."
+            "Whether pool sizes, max_db_connections and max_host_connections apply per node or cluster-wide."
         ).PerDatabase("scope"),
         new TypedSetting<int>(
             "cluster_guaranteed = 50",

@@ -79,7 +79,7 @@ internal static class CheckKeys
                 "agent_port",
                 Kinds.Port,
                 (c, v) => c with { AgentPort = v },
-                "Port of a HAProxy-style agent that replies up, down, drain, maint, ready or N%."
+                "Port of an HAProxy-style agent that replies up, down, drain, maint, ready, N% or maxconn:N."
             ),
             Key(
                 "agent_inter",

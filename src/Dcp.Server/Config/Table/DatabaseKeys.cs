@@ -82,7 +82,7 @@ internal static class DatabaseKeys
             "auto_pool_cores",
             Kinds.Count,
             (d, v) => d with { AutoPoolCores = v },
-            "CPU cores per host, for auto_pool_signals=query."
+            "CPU cores per host, used by auto_pool_signals=query and to diagnose a busy database."
         ),
         Key(
             "cancel_abandoned",
