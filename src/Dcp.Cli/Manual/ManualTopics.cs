@@ -47,7 +47,10 @@ internal static partial class ManualTopics
         if (Pages.Contains(name))
             return Read(name);
         var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
-        if (pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && NameOf(title.Text) == name).Blocks is { } titled)
+        if (
+            pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && NameOf(title.Text) == name).Blocks is
+            { } titled
+        )
             return titled;
         PageBlock[] rows = [.. pages.SelectMany(page => Choose(page.Name, page.Blocks, row => IsNamed(row[0], topic)))];
         if (rows.Length > 0)

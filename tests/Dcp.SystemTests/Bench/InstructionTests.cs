@@ -9,6 +9,7 @@ namespace Dcp.SystemTests.Bench;
 /// the machine does not change this number. Two runs of different length are compared, so that the start and the end do
 /// not count.
 /// </summary>
+[Trait("Category", "Instructions")]
 public sealed partial class InstructionTests : IDisposable
 {
     private const int Few = 2_000;

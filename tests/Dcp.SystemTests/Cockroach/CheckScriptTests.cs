@@ -52,7 +52,11 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
     {
         var said = await CheckAsync("127.0.0.1", postgres.Port, httpPort: 1, "app");
         Assert.Equal(2, said.ExitCode);
-        Assert.Contains($"no CockroachDB server found at 127.0.0.1:{postgres.Port}", said.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"no CockroachDB server found at 127.0.0.1:{postgres.Port}",
+            said.Error,
+            StringComparison.Ordinal
+        );
     }
 
     private static Task<ToolResult> CheckAsync(StandInCluster cluster, string database, params string[] arguments) =>

@@ -5,6 +5,7 @@ using Dcp.Workload.Results;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>The verbs, as a user calls them.</summary>
+[Trait("Category", "Tools")]
 public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture postgres)
     : IClassFixture<FlightsFixture>,
         IDisposable

@@ -4,6 +4,7 @@ using Dcp.Workload.Workloads;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>Every workload by the program itself, as it is shipped.</summary>
+[Trait("Category", "Tools")]
 public sealed class WorkloadProgramTests(PostgresFixture postgres)
 {
     public static TheoryData<string> Names => [.. WorkloadRegistry.All.Select(w => w.Name)];

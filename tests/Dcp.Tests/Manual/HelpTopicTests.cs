@@ -45,11 +45,7 @@ public sealed class HelpTopicTests
 
     [Fact]
     public void Unknown_words_lead_to_the_list_of_pages() =>
-        Assert.StartsWith(
-            "No manual entry for no such thing.",
-            Help("no such thing"),
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("No manual entry for no such thing.", Help("no such thing"), StringComparison.Ordinal);
 
     [Fact]
     public void Every_page_fits_the_terminal()

@@ -6,6 +6,7 @@ using Dcp.Workload.Running;
 
 namespace Dcp.SystemTests.Workload.Script;
 
+[Trait("Category", "Tools")]
 public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-script").FullName;
@@ -372,10 +373,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         var script = Write("a.sql", "\\set b :a * :scale\nselect :b;");
         var list = await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", "list", script]);
 
-        Assert.Matches(
-            "(?m)^a +required +any text or number +variable :a at .*a.sql:1$",
-            list.EnsureSuccess().Output
-        );
+        Assert.Matches("(?m)^a +required +any text or number +variable :a at .*a.sql:1$", list.EnsureSuccess().Output);
         Assert.Matches("(?m)^scale +1 +1 to 2147483647 ", list.Output);
     }
 
