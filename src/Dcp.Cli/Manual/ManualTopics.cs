@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Dcp.Cli.Manual;
 
 /// <summary>
-/// The documentation, which is part of the program. Pages are found by name or title, or by a word that they explain, such
-/// as a setting, a column or a message.
+/// The built-in manual. Pages are found by name or title, or by a word that they explain, such as a setting, a column
+/// or a message.
 /// </summary>
 internal static partial class ManualTopics
 {
