@@ -99,7 +99,8 @@ public sealed class LabTests
     {
         await using var lab = await LabScope.UpAsync();
         var agent = $"/run/dcp-lab/{lab.Name}/layers/usr/sbin/fence_dcp_lab";
-        File.Move(agent, $"{agent}.true");
+        // Rewritten in place: the hosts' overlay mounts would keep running a file that was moved away.
+        DcpBinary.Copy([agent], $"{agent}.true");
         await File.WriteAllTextAsync(
             agent,
             $"""
@@ -110,7 +111,6 @@ public sealed class LabTests
             """,
             TestContext.Current.CancellationToken
         );
-        File.SetUnixFileMode(agent, File.GetUnixFileMode($"{agent}.true"));
 
         var drill = await lab.RunAsync("drill", "--faults", fault, "--patience", "1000");
 

@@ -27,6 +27,19 @@ internal static class Processes
                 .Where(one => one != 0 && Stat(one) is [_, var parent, ..] && parent == $"{pid}"),
         ];
 
+    /// <summary>The command line; empty if the process has ended.</summary>
+    public static string CommandOf(int pid)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/cmdline");
+        }
+        catch (IOException)
+        {
+            return "";
+        }
+    }
+
     /// <summary>False once it has ended, whether or not its parent has asked how.</summary>
     public static bool IsAlive(int pid) => Stat(pid) is [not ("Z" or "X"), ..];
 

@@ -119,7 +119,7 @@ public sealed class PatroniHost : IAsyncDisposable
     {
         foreach (var pid in Postgres())
         {
-            if (File.ReadAllText($"/proc/{pid}/cmdline").Contains("startup", StringComparison.Ordinal))
+            if (Processes.CommandOf(pid).Contains("startup", StringComparison.Ordinal))
                 Signals.Send(pid, isFrozen ? Signals.Stop : Signals.Cont);
         }
     }
@@ -137,7 +137,7 @@ public sealed class PatroniHost : IAsyncDisposable
     private IEnumerable<int> Patroni() =>
         Processes
             .ChildrenOf(_process.Pid)
-            .Where(pid => File.ReadAllText($"/proc/{pid}/cmdline").Contains("patroni", StringComparison.Ordinal));
+            .Where(pid => Processes.CommandOf(pid).Contains("patroni", StringComparison.Ordinal));
 
     private int[] Postgres()
     {
