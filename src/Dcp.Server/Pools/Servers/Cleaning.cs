@@ -101,6 +101,23 @@ internal static class Cleaning
         pool.Return(server);
     }
 
+    /// <summary>Returns these settings to their values after the login. The next client gets its own again.</summary>
+    internal static async Task<ErrorFields?> ResetSettingsAsync(ServerConnection server, string[] names)
+    {
+        var wanted = server.Parameters;
+        foreach (var name in names)
+            wanted = server.Own[name] is { } own ? wanted.With(name, own) : wanted.Without(name);
+
+        if (ReferenceEquals(wanted, server.Parameters))
+            return null;
+
+        var error = await ServerQuery.RunAsync(server, wanted.ChangesFrom(server.Parameters));
+        if (error is null)
+            server.Parameters = wanted;
+
+        return error;
+    }
+
     /// <summary>Gives a server back that is in a transaction, and owes no reply.</summary>
     internal static async Task RollBackAsync(ServerConnection server)
     {
