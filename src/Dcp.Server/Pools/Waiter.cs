@@ -29,6 +29,9 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The client's parameters. A free server that has them is preferred.</summary>
     internal ParameterValues? Parameters { get; set; }
 
+    /// <summary>The id of the server that the client would like best, if it is idle; 0 for none.</summary>
+    internal long PreferredServer { get; set; }
+
     /// <summary>The place in the order of arrival. <see cref="WaitingLine"/> maintains it.</summary>
     internal long Number { get; set; }
 
