@@ -47,6 +47,9 @@ internal enum TextTraits : ushort
     /// </summary>
     OfHost = 1 << 12,
 
+    /// <summary>The text may run code that contains a writing statement, also through a view or a policy.</summary>
+    CodeWrites = 1 << 13,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
-    Inherited = Primary | OfHost | Draws | Advisory | WaitsForLock | ChangesSchema,
+    Inherited = Primary | OfHost | Draws | Advisory | WaitsForLock | ChangesSchema | CodeWrites,
 }

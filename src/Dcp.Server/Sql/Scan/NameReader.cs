@@ -51,7 +51,7 @@ internal struct NameReader
         _place = place;
         facts.Use(NameKey.Everything);
         if ((place & NamePlace.Writes) != 0)
-            facts.Traits |= TextTraits.Primary | TextTraits.Draws;
+            NoteWrite(ref facts);
     }
 
     /// <summary>Reads from the present token to the end of the statement, or to where the place says.</summary>
@@ -92,6 +92,9 @@ internal struct NameReader
         return true;
     }
 
+    private static void NoteWrite(ref FactsBuilder facts) =>
+        facts.Traits |= TextTraits.Primary | TextTraits.Draws | (facts.Depth > 0 ? TextTraits.CodeWrites : 0);
+
     private void SeeOther(scoped in SqlReader reader, ref FactsBuilder facts)
     {
         if (reader.Kind == SqlTokenKind.EscapedWord)
@@ -129,7 +132,7 @@ internal struct NameReader
                 facts.Traits |= TextTraits.Primary;
                 break;
             case Keyword.Write:
-                facts.Traits |= TextTraits.Primary | TextTraits.Draws;
+                NoteWrite(ref facts);
                 _place |= NamePlace.Writes;
                 break;
             case Keyword.For:
