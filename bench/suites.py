@@ -43,10 +43,10 @@ class Server:
 
     running = []
 
-    def __init__(self, command, port, log):
+    def __init__(self, command, port, log, as_postgres=True):
         self.port = port
         with open(log, "w", encoding="utf-8") as out:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True, **account())
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True, **(account() if as_postgres else {}))
         self.running.append(self)
         for _ in range(600):
             if self.process.poll() is not None:
@@ -69,22 +69,35 @@ class Server:
             self.process.wait()
 
 
-def start_postgres(directory, **more_settings):
-    versions = sorted((v for v in os.listdir("/usr/lib/postgresql") if v.isdigit()), key=int)
-    programs = f"/usr/lib/postgresql/{versions[-1]}/bin/"
-    data, port = os.path.join(directory, "data"), free_port()
-    run([programs + "initdb", "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"], cwd=directory, **account())
+def postgres_program(name):
+    newest = max((v for v in os.listdir("/usr/lib/postgresql") if v.isdigit()), key=int)
+    return f"/usr/lib/postgresql/{newest}/bin/{name}"
+
+
+def init_postgres(data):
+    run([postgres_program("initdb"), "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"], cwd=os.path.dirname(data), **account())
     with open(os.path.join(data, "pg_hba.conf"), "w", encoding="utf-8") as hba:
         hba.write("host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 md5\nhost replication all 127.0.0.1/32 md5\n")
+
+
+def run_postgres(directory, port, settings):
+    """Starts a server on the folder "data" in this directory."""
+    settings = {"listen_addresses": "127.0.0.1", "unix_socket_directories": directory, "fsync": "off", **settings}
+    options = [part for name, value in settings.items() for part in ("-c", f"{name}={value}")]
+    server = Server([postgres_program("postgres"), "-D", f"{directory}/data", "-p", str(port), *options], port, f"{directory}/postgres.log")
+    while subprocess.run([postgres_program("pg_isready"), "-q", "-h", "127.0.0.1", "-p", str(port)], check=False).returncode:
+        time.sleep(0.1)
+    return server
+
+
+def start_postgres(directory, **more_settings):
+    init_postgres(f"{directory}/data")
     certificate = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj", "/CN=localhost", "-keyout", f"{directory}/key.pem", "-out", f"{directory}/certificate.pem"]
     run(certificate, **account())
     settings = {"ssl": "on", "ssl_cert_file": f"{directory}/certificate.pem", "ssl_key_file": f"{directory}/key.pem",
-                "logical_decoding_work_mem": "64kB", "listen_addresses": "127.0.0.1", "unix_socket_directories": directory, "max_connections": 500, "fsync": "off", "wal_level": "logical",
+                "logical_decoding_work_mem": "64kB", "max_connections": 500, "wal_level": "logical",
                 "max_prepared_transactions": 100, "max_wal_senders": 50, "max_replication_slots": 50, **more_settings}
-    options = [part for name, value in settings.items() for part in ("-c", f"{name}={value}")]
-    server = Server([programs + "postgres", "-D", data, "-p", str(port), *options], port, os.path.join(directory, "postgres.log"))
-    while subprocess.run([programs + "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)], check=False).returncode:
-        time.sleep(0.1)
+    server = run_postgres(directory, free_port(), settings)
     execute(server, "postgres", f"create role {USER} superuser login password '{USER}'")
     return server
 
