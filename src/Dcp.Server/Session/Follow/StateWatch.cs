@@ -120,6 +120,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     /// <param name="isBound">The statement only runs if an Execute follows.</param>
     internal void Ran(in TextFacts facts, ReadOnlySpan<byte> bind = default, bool isBound = false)
     {
+        session.Lease.Commit.Add(facts, session.Lease.Server!.Replies);
         HasDrawn |= facts.Has(TextTraits.Draws);
         if (_asksForLock || facts.Has(TextTraits.Advisory))
             Locks(facts);

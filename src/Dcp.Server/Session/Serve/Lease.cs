@@ -36,6 +36,9 @@ internal sealed class Lease(ClientSession session)
     /// <summary>The place of the client's latest numbers from sequences.</summary>
     internal SequenceMemory Sequences;
 
+    /// <summary>Decides whether the running statements may be canceled if the client disconnects.</summary>
+    internal PendingCommit Commit;
+
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
 
@@ -107,6 +110,7 @@ internal sealed class Lease(ClientSession session)
     {
         Debug.Assert(Server is null, "a client has one server at a time");
         Server = server;
+        Commit = default;
         StartedAt = session.Reactor.Now;
         server.Owner = session.Signal;
         if (server.SequencesOf == session.Id)
@@ -246,7 +250,11 @@ internal sealed class Lease(ClientSession session)
         }
 
         if (!isBusy)
+        {
             session.UsedStatements?.TransactionOver();
+            Commit = default;
+        }
+
         counters.Transactions += transactions;
         counters.TransactionTime += now - StartedAt;
         var total = now - (AskedAt ?? StartedAt);
