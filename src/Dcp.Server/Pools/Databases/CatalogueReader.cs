@@ -112,23 +112,6 @@ internal sealed class CatalogueReader
         return (own.Error is null ? versions[version] = new BuiltIns(own.Rows) : null, own.Error);
     }
 
-    /// <summary>Resets the last client's choice of a database and a time. The next client gets its own.</summary>
-    private static async Task<ErrorFields?> ComeBackAsync(ServerConnection server)
-    {
-        var plain = server.Parameters;
-        foreach (var name in s_elsewhere)
-            plain = server.Own[name] is { } own ? plain.With(name, own) : plain.Without(name);
-
-        if (ReferenceEquals(plain, server.Parameters))
-            return null;
-
-        var error = await ServerQuery.RunAsync(server, plain.ChangesFrom(server.Parameters));
-        if (error is null)
-            server.Parameters = plain;
-
-        return error;
-    }
-
     /// <summary>A hash of these rows in any order.</summary>
     private static UInt128 HashOf(List<string?[]> rows) =>
         rows.Aggregate(UInt128.Zero, (sum, row) =>
@@ -173,7 +156,7 @@ internal sealed class CatalogueReader
     private async Task<Catalogue?> ReadWholeAsync(ServerConnection server, Declarations declarations, bool isFirst)
     {
         var isCockroach = server.IsCockroach;
-        if (isCockroach && await ComeBackAsync(server) is { } error)
+        if (isCockroach && await Cleaning.ResetSettingsAsync(server, s_elsewhere) is { } error)
             return Refused(server, error, declarations);
 
         var size = isFirst ? await AskAsync(server, CockroachSchema.Size) : new ServerAnswer();

@@ -116,7 +116,9 @@ internal static class SchemaQuestion
         + $"FROM pg_proc WHERE oid<{Own};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
         // A superuser's texts are paths and libraries, which others may not even read. Distributions add their own.
         + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
-        + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))";
+        + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))"
+        // The settings that need no privilege, and those of preloaded modules.
+        + ";SELECT 'b',string_agg(name||'='||context,' ') FROM pg_settings WHERE context='user' OR name ~ '[.]'";
 
     /// <summary>
     /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of
