@@ -6,15 +6,16 @@ namespace Dcp.Server.Pools;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A client that has outlasted the patience of the others is patient. The oldest of these gets every other
-/// turn, so no client starves.</item>
+/// <item>A client that has outlasted the timeout of the others is patient. These come first, so
+/// that none waits longer than in the order of arrival. If they then time out too, the timeout is raised to
+/// theirs.</item>
 /// <item>Applications share the other turns equally. Those in the background get what is left.</item>
 /// <item>If the queue is too long to be served in time, an application's newest client gets its turn.</item>
 /// <item>Otherwise its oldest client that can still finish gets it. This ends the overload: with the newest first, a
 /// fixed number of busy clients would keep some of them waiting until they give up, forever.</item>
 /// </list>
 /// </remarks>
-internal sealed class OverloadOrder(Patience patience, PoolTime time, long since)
+internal sealed class OverloadOrder(PoolTime time, long since)
 {
     /// <summary>Limit of places that are searched for a client on the server's own reactor.</summary>
     private const int MostSearched = 16;
@@ -30,7 +31,9 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
 
     /// <summary>The average time between two turns; 0 until it is measured.</summary>
     private long _interval;
-    private bool _isPatientTurn;
+
+    /// <summary>The time after which the clients give up whose work was wasted, in ticks of the clock.</summary>
+    internal long Timeout { get; set; }
 
     /// <summary>Adds a client behind the others of its application, or in front of them.</summary>
     internal void Add(Waiter client, bool isFirst = false)
@@ -64,18 +67,16 @@ internal sealed class OverloadOrder(Patience patience, PoolTime time, long since
     internal Waiter Choose(WaitingLine waiting, int home, int servers, long now)
     {
         Measure(servers, now);
-        var (shortest, longest) = (patience.Shortest(now), patience.Longest(now));
         var oldest = waiting.First(ServerKind.Shared)!;
-        _isPatientTurn = !_isPatientTurn;
-        if (_isPatientTurn && now - oldest.Since > longest + (longest / 4))
+        if (oldest.IsEndingLogin || now - oldest.Since > Timeout + (Timeout / 16))
             return oldest;
 
         // A client needs time for its transaction too. This leaves room for one of twice the average length.
-        var longestWait = shortest - (shortest / 10) - (2 * servers * _interval);
-        var isShort = _interval > 0 && waiting.Count * _interval < shortest && longestWait > shortest / 4;
+        var longestWait = Timeout - (Timeout / 10) - (2 * servers * _interval);
+        var isShort = _interval > 0 && waiting.Count * _interval < Timeout && longestWait > Timeout / 4;
         while ((_rotation.First ?? _background.First) is { } line)
         {
-            var place = isShort ? OldestSince(line, now - longestWait) : NewestSince(line, now - (longest / 2));
+            var place = isShort ? OldestSince(line, now - longestWait) : NewestSince(line, now - (Timeout / 2));
             if (place is null)
                 continue;
             RotationOf(line).Remove(line);

@@ -4,7 +4,7 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Pools;
 
 /// <content>
-/// Servers that have to go: to make room, with their host, to another host, or to another process.
+/// Servers that have to go: to make room, with their host, or to another host.
 /// </content>
 internal sealed partial class Pool
 {
@@ -63,33 +63,6 @@ internal sealed partial class Pool
             return false;
         Act(decision);
         return true;
-    }
-
-    /// <summary>
-    /// Removes all idle servers, for another process. <see cref="Departed"/> has to be called for each. Any thread.
-    /// </summary>
-    internal IReadOnlyList<ServerConnection> RemoveAllIdle() =>
-        [.. UnderLock(static state => state.RemoveIdle()).Cast<ServerConnection>()];
-
-    /// <summary>Forgets a server that another process has taken over, and frees its place. On its reactor.</summary>
-    internal void Departed(ServerConnection server)
-    {
-        UnderLock(state => state.Closed(server));
-        server.GiveMember();
-        _terms.Give(server.Kind);
-        PoolSet.ServerClosed(this);
-    }
-
-    /// <summary>
-    /// Adds a server from another process. It counts under the limits but is accepted even above them. It is closed
-    /// when it comes back and there are too many. The caller has the server. On its reactor.
-    /// </summary>
-    internal void Adopt(ServerConnection server)
-    {
-        server.Home = server.Reactor.Index;
-        UnderLock(state => state.Adopt(server));
-        _terms.Take();
-        Set.Log.ServerConnected(server.LogName, server.LocalAddress);
     }
 
     private void Discard(IReadOnlyList<PooledServer> servers, string reason)

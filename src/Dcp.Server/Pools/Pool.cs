@@ -16,7 +16,6 @@ namespace Dcp.Server.Pools;
 internal sealed partial class Pool
 {
     private readonly PoolState _state;
-    private readonly PoolTerms _terms;
     private PoolGate _gate = new();
     private volatile PoolSteering? _steering;
     private int _clients;
@@ -33,8 +32,8 @@ internal sealed partial class Pool
         Database = database;
         User = user;
         Reactors = reactors;
-        _terms = new PoolTerms(this);
-        _state = new PoolState(reactors.Count, new PoolTime(reactors[0].Clock.TimestampFrequency), settings, _terms);
+        Terms = new PoolTerms(this);
+        _state = new PoolState(reactors.Count, new PoolTime(reactors[0].Clock.TimestampFrequency), settings, Terms);
         Remember(settings);
         _steering = settings.AutoSize is { } bounds ? new PoolSteering(bounds) : null;
         CountersByReactor = [.. reactors.Select(reactor => new Counters(LatencyBuckets.For(reactor.Clock)))];
@@ -47,6 +46,8 @@ internal sealed partial class Pool
     internal Database Database { get; }
 
     internal Account User { get; }
+
+    internal PoolTerms Terms { get; }
 
     /// <summary>
     /// The database's entry sets the user, so the pool can open servers before the first client connects.
@@ -68,6 +69,9 @@ internal sealed partial class Pool
 
     /// <summary>The reads that wait outside of the queue for a turn on the primary (reads_on_primary).</summary>
     internal Budget Held { get; } = new(0);
+
+    /// <summary>The servers that finish abandoned statements outside the pool (max_abandoned_connections).</summary>
+    internal Budget Detached { get; } = new(0);
 
     /// <summary>The credentials of its servers. Any thread.</summary>
     internal ServerCredentials Credentials { get; private set; }
@@ -120,7 +124,7 @@ internal sealed partial class Pool
     internal long? OldestIdle => UnderLock(static state => state.Lendable.Idle?.IdleSince);
 
     /// <inheritdoc cref="PoolTerms.History"/>
-    internal PlaceHistory History => _terms.History;
+    internal PlaceHistory History => Terms.History;
 
     /// <summary>
     /// The time since which <see cref="Care"/> has seen neither client nor server, or null. Any thread.
@@ -250,10 +254,10 @@ internal sealed partial class Pool
         }
 
         server.ReadShutdownError();
-        if (!UnderLock(state => state.Closed(server)))
+        if (!UnderLock(state => state.Closed(server, isLost: server.Connection is not { IsAlive: true })))
             return;
         server.Close(reason);
-        _terms.Give(server.Kind);
+        Terms.Give(server.Kind);
         PoolSet.ServerClosed(this);
     }
 

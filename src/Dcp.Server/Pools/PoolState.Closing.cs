@@ -58,6 +58,7 @@ internal sealed partial class PoolState
     /// </summary>
     internal IReadOnlyList<PooledServer> Leave(Member? member, string reason)
     {
+        RespondedAt = long.MinValue;
         foreach (var server in Servers)
         {
             if (member is null || ReferenceEquals(server.Member, member))

@@ -68,6 +68,7 @@ internal sealed partial class PoolState
         {
             _settings = value;
             _ages.Configure(value, _time);
+            Overload.MayShed = value.LoadShedding;
             _isRoundRobin = value.ServerRoundRobin;
             _checkDelay = value.CheckQuery is null ? long.MaxValue : _time.Ticks(value.ServerCheckDelay);
             if (_mostInUse == 0)
@@ -91,6 +92,9 @@ internal sealed partial class PoolState
 
     /// <summary>The error of the last login to the database; null if it succeeded.</summary>
     internal PoolError? LoginFailure => _logins.Failure;
+
+    /// <summary>The time of the last request that the database has answered, unless a server was lost since.</summary>
+    internal long RespondedAt { get; private set; } = long.MinValue;
 
     /// <summary>The pool has no server and no waiting client.</summary>
     internal bool IsUnused => Waiting == 0 && Listening.Count == 0 && !Servers.Any();
@@ -127,7 +131,7 @@ internal sealed partial class PoolState
     /// <summary>The number of servers that the pool's size counts.</summary>
     private int Open => _shared.Count + _own.Count;
 
-    private int InUse => Open - _shared.CountIdle;
+    internal int InUse => Open - _shared.CountIdle;
 
     private bool IsAtSize => _mostOpen > 0 && Open >= _mostOpen;
 
@@ -158,7 +162,7 @@ internal sealed partial class PoolState
         if (client.Kind == ServerKind.Shared)
         {
             if (_waiting.Count == 0 && !_terms.IsPaused && !IsFull && FindIdle(client, now) is { } server)
-                return Lend(server, client);
+                return Lend(server, client, now);
             if (client.InLogin && !_logins.IsAway && _logins.IsPause(now) && !HasLiveServer)
             {
                 var failure = _logins.Failure!;
@@ -170,7 +174,10 @@ internal sealed partial class PoolState
             }
         }
 
-        _waiting.Add(client);
+        if (client.IsEndingLogin && IsBusy)
+            _waiting.AddFirst(client);
+        else
+            _waiting.Add(client);
         // In a busy pool, there is no need to check everything else for each new client.
         return IsBusy ? PoolDecision.Wait(PoolReason.Full) : Next(now, withMinimum: false);
     }
@@ -184,13 +191,7 @@ internal sealed partial class PoolState
     internal void PutBack(Waiter client) => _waiting.PutBack(client);
 
     /// <summary>Removes the clients that can use any server from the queue, or only those in login.</summary>
-    internal IReadOnlyList<Waiter> Dismiss(bool onlyInLogin)
-    {
-        Waiter[] dismissed = [.. _waiting.All.Where(client => !onlyInLogin || client.InLogin)];
-        foreach (var client in dismissed)
-            _waiting.Remove(client);
-        return dismissed;
-    }
+    internal IReadOnlyList<Waiter> Dismiss(bool onlyInLogin) => _waiting.RemoveAll(onlyInLogin);
 
     /// <summary>
     /// Decides about a server that came back, in sync and clean. It goes to the next client in the queue, becomes
@@ -199,7 +200,9 @@ internal sealed partial class PoolState
     /// <param name="home">Index of the server's reactor.</param>
     internal PoolDecision GiveBack(PooledServer server, int home, long now)
     {
-        server.IsChecked = false;
+        if (_waiting.Count > 0)
+            Overload.OnReturned(server, InUse, now);
+        (server.IsChecked, server.LentAt) = (false, null);
         if (server.CancelsUnderWay > 0)
         {
             Move(server, ServerState.BeingCanceled);
@@ -210,6 +213,7 @@ internal sealed partial class PoolState
             return PoolDecision.Close(server, PoolReason.ClientLeft);
         if (!server.IsUsable)
             return PoolDecision.Close(server, PoolReason.Gone);
+        RespondedAt = Math.Max(RespondedAt, server.QuietSince);
         if ((_terms.IsOver ? PoolReason.AboveShare : ReasonToClose(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
         if (_terms.Yield(server, _shared.Count == 1, _waiting.Count > 0, now) is { } limit)
@@ -227,7 +231,7 @@ internal sealed partial class PoolState
         if (next is not null)
         {
             _waiting.Remove(next);
-            return Lend(server, next);
+            return Lend(server, next, now);
         }
 
         server.IdleSince = now;
@@ -249,7 +253,7 @@ internal sealed partial class PoolState
             if (FindIdle(first, now) is { } server)
             {
                 _waiting.Remove(first);
-                return Lend(server, first);
+                return Lend(server, first, now);
             }
 
             if (_shared.IdleEnd(_isRoundRobin) is { } unsure && _waiting.Count > CountChecked())
@@ -304,10 +308,13 @@ internal sealed partial class PoolState
     internal void Testing(PooledServer server) => Move(server, ServerState.Tested);
 
     /// <summary>Removes a server that is gone. False if it was already removed.</summary>
-    internal bool Closed(PooledServer server)
+    /// <param name="isLost">The connection has broken, so the database may be down.</param>
+    internal bool Closed(PooledServer server, bool isLost = false)
     {
         if (server.State == ServerState.Closed)
             return false;
+        if (isLost)
+            RespondedAt = long.MinValue;
         if (server.CloseNeeded == PoolReason.Moved)
             _toReplace++;
         Move(server, ServerState.Closed);
@@ -355,16 +362,17 @@ internal sealed partial class PoolState
     {
         if (_shared.CountIdle == 0)
             return null;
-        var found = _isRoundRobin ? null : _shared.IdleFor(client);
+        var found = _isRoundRobin && client.PreferredServer == 0 ? null : _shared.IdleFor(client);
         if (found is null || IsUnsure(found, now))
             found = _shared.IdleEnd(_isRoundRobin);
         return found is null || IsUnsure(found, now) ? null : found;
     }
 
-    private PoolDecision Lend(PooledServer server, Waiter client)
+    private PoolDecision Lend(PooledServer server, Waiter client, long now)
     {
         if (server.State != ServerState.Active)
             Move(server, ServerState.Active);
+        server.LentAt = now;
         client.Assigned = true;
         return new PoolDecision(PoolStep.Hand, PoolReason.Free, server, client);
     }

@@ -154,15 +154,17 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
         HostShare.Give(pool);
     }
 
+    /// <summary>Clients wait for a place under a limit that applies to this pool.</summary>
+    internal bool IsLimitWanted(long now) =>
+        pool.Database.Budget.IsWanted(now)
+        || pool.User.Budget.IsWanted(now)
+        || pool.Database.Host?.Budget.IsWanted(now) == true;
+
     /// <summary>Kept apart from <see cref="Yield"/>, which every transaction calls.</summary>
     private Budget? YieldToClaim(PooledServer server, bool isOnly, bool hasWaiters, long now)
     {
         var (turns, database) = (pool.Set.Turns, pool.Database);
-        if (
-            !database.Budget.IsWanted(now)
-            && !pool.User.Budget.IsWanted(now)
-            && database.Host?.Budget.IsWanted(now) != true
-        )
+        if (!IsLimitWanted(now))
             return null;
         var isNew = now - server.ConnectedAt < turns.Length;
         if (isNew && (!server.HasServed || (isOnly && (hasWaiters || History.IsBusy))))

@@ -38,18 +38,6 @@ internal static class WaitEnd
     }
 
     /// <summary>
-    /// Notes that a client has given up its last request. A pause is no overload, so that does not count. On the
-    /// waiter's reactor.
-    /// </summary>
-    internal static void GaveUp(this Pool pool, Waiter waiter)
-    {
-        if (waiter.Kind != ServerKind.Shared || pool.Database.IsPaused || pool.Set.AllPaused)
-            return;
-        var now = waiter.Reactor.Now;
-        pool.UnderLock(state => state.Overload.GaveUp(waiter, now));
-    }
-
-    /// <summary>
     /// Ends the wait of all clients with <paramref name="error"/>, or only of those in login. Any thread.
     /// </summary>
     internal static void FailWaiters(this Pool pool, PoolError error, bool onlyInLogin)

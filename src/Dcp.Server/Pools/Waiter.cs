@@ -78,6 +78,12 @@ internal sealed class Waiter(Signal signal) : Linked<Waiter>
     /// <summary>The client is in login, so it gets an error at once if the database cannot be logged in to.</summary>
     internal bool InLogin { get; set; }
 
+    /// <summary>
+    /// The client is authenticated, and needs a server for one round trip to check its startup parameters. It goes
+    /// first, because its first request has to queue too.
+    /// </summary>
+    internal bool IsEndingLogin => InLogin && Application is not null && Kind == ServerKind.Shared;
+
     /// <summary>The value of <see cref="Since"/> for the last wait that the client was notified of.</summary>
     internal long NotifiedSince { get; set; } = long.MinValue;
 

@@ -93,6 +93,13 @@ internal sealed class WaitingLine
         CountIn(client, line, isFirst: false);
     }
 
+    /// <summary>Adds a client in front of all others.</summary>
+    internal void AddFirst(Waiter client)
+    {
+        client.Number = 0;
+        PutBack(client);
+    }
+
     /// <summary>Puts a client back to its former place, with its old number.</summary>
     internal void PutBack(Waiter client)
     {
@@ -117,6 +124,15 @@ internal sealed class WaitingLine
         Count--;
         Order?.Remove(client);
         return true;
+    }
+
+    /// <summary>Removes and returns the clients that can use any server, or only those in login.</summary>
+    internal Waiter[] RemoveAll(bool onlyInLogin)
+    {
+        Waiter[] removed = [.. All.Where(client => !onlyInLogin || client.InLogin)];
+        foreach (var client in removed)
+            Remove(client);
+        return removed;
     }
 
     /// <summary>

@@ -1,45 +1,84 @@
+using System.Numerics;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The time after which a pool's clients give up, learned from those that do. Times are timestamps of the clock. Under
-/// the pool's lock.
+/// Detects that a pool's servers work for clients that time out because of the queue. Only then can another order of
+/// the queue gain anything. Times are in ticks of the clock. Under the pool's lock.
 /// </summary>
-internal sealed class Patience(PoolTime time)
+/// <remarks>
+/// A transaction is wasted if its client gave up after spending most of its time in the queue, and if it could have
+/// finished without that wait. A transaction that has already run longer than nearly all successful ones, as behind a
+/// lock, could not. Serving such clients sooner would only let each hold a server for its whole timeout.
+/// </remarks>
+internal sealed class WastedWork(PoolTime time)
 {
-    /// <summary>Number of clients that have to give up. A single Ctrl-C is no overload.</summary>
-    private const int Evidence = 3;
+    /// <summary>An overload wastes at least one of this many transactions.</summary>
+    private const int WastedShare = 8;
+
+    /// <summary>A duration is usual if at least one of this many successful transactions reaches it.</summary>
+    private const int UsualShare = 16;
+
+    private readonly long _minWindow = time.Ticks(TimeSpan.FromMilliseconds(250));
+
+    /// <summary>For each wasted transaction of the window, the time after which its client gave up.</summary>
+    private readonly List<long> _timeouts = [];
 
     /// <summary>
-    /// Time for which the shortest and the longest wait count. It is short, so that the long waits of an outage do not
-    /// decide the order after it.
+    /// The number of successful transactions by the binary logarithm of their duration. Each window halves it.
     /// </summary>
-    private readonly long _memory = time.Ticks(TimeSpan.FromSeconds(2));
+    private readonly float[] _durations = new float[64];
 
-    /// <summary>Least time for which an overload lasts after a client has given up.</summary>
-    private readonly long _hold = time.Ticks(TimeSpan.FromSeconds(10));
+    private long _windowStart;
+    private int _ended;
 
-    private (long Waited, long At) _last;
-    private (long Waited, long At) _shortest;
-    private (long Waited, long At) _longest;
-    private int _count;
+    /// <summary>Counts a transaction that its client has waited for.</summary>
+    internal void AddSuccess(long duration) => _durations[BitOperations.Log2((ulong)duration)]++;
 
-    /// <summary>Several clients have given up lately.</summary>
-    internal bool IsExhausted(long now) => _count >= Evidence && IsRecent(now);
-
-    internal long Shortest(long now) => now - _shortest.At < _memory ? _shortest.Waited : _last.Waited;
-
-    internal long Longest(long now) => now - _longest.At < _memory ? _longest.Waited : _last.Waited;
-
-    /// <summary>Notes that a client has given up this long after its request.</summary>
-    internal void GaveUp(long waited, long now)
+    /// <summary>Counts a transaction that its client has given up.</summary>
+    /// <param name="waited">The time in the queue.</param>
+    /// <param name="duration">The time on the server.</param>
+    internal void AddAbandoned(long waited, long duration)
     {
-        _count = IsRecent(now) ? Math.Min(_count + 1, Evidence) : 1;
-        _last = (waited, now);
-        if (_count == 1 || now - _shortest.At >= _memory || waited <= _shortest.Waited)
-            _shortest = _last;
-        if (_count == 1 || now - _longest.At >= _memory || waited >= _longest.Waited)
-            _longest = _last;
+        if (waited > duration && IsUsual(duration))
+            _timeouts.Add(waited + duration);
     }
 
-    private bool IsRecent(long now) => now - _last.At < Math.Max(_hold, 2 * _last.Waited);
+    /// <summary>
+    /// Ends the count of a transaction. Returns the clients' timeout if there is an overload now; otherwise null.
+    /// </summary>
+    /// <param name="servers">The number of the pool's servers. A deploy may end the clients of all at once.</param>
+    internal long? Evaluate(int servers, long now)
+    {
+        if (++_ended == 1)
+            _windowStart = now;
+        if (now - _windowStart < _minWindow)
+            return null;
+        var isOverload = _timeouts.Count > servers && _timeouts.Count * WastedShare >= _ended;
+        return isOverload || _ended > servers * WastedShare ? EndWindow(isOverload) : null;
+    }
+
+    private long? EndWindow(bool isOverload)
+    {
+        _timeouts.Sort();
+        long? median = isOverload ? _timeouts[_timeouts.Count / 2] : null;
+        _timeouts.Clear();
+        _ended = 0;
+        foreach (ref var count in _durations.AsSpan())
+            count /= 2;
+        return median;
+    }
+
+    /// <summary>Any duration is usual if nothing has succeeded lately, because there is nothing to lose then.</summary>
+    private bool IsUsual(long duration)
+    {
+        var (all, asLong) = (0f, 0f);
+        for (var i = 0; i < _durations.Length; i++)
+        {
+            all += _durations[i];
+            asLong += i >= BitOperations.Log2((ulong)duration) ? _durations[i] : 0;
+        }
+
+        return all < 1 || asLong * UsualShare >= all;
+    }
 }

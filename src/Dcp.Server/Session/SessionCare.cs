@@ -26,6 +26,9 @@ internal static class SessionCare
     {
         QueueLimit.Watch(session);
         NotifyQueued(session, now);
+        // The database may have responded to another client meanwhile.
+        if (ConnectionTest.IsWaiting(session))
+            session.Signal.Set();
     }
 
     /// <summary>Sends the notice of query_wait_notify, once for each wait, and not during the login.</summary>

@@ -43,7 +43,7 @@ public sealed class VanishTests
         client.Query("sleep 60000");
         world.Run();
         client.Vanish();
-        world.AdvanceSeconds(1);
+        world.AdvanceSeconds(0.9);
 
         Assert.Equal(cancels, world.Database.Cancels);
         Assert.Equal((cancels, 1 - cancels), (world.Pool().Idle, world.Pool().Active));
@@ -71,18 +71,18 @@ public sealed class VanishTests
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_client_in_mid_query_leaves_its_server_when_the_query_has_ended(Way way)
+    public async Task A_client_in_a_short_query_leaves_its_server_when_the_query_has_ended(Way way)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.Query("sleep 5000");
+        one.Query("sleep 90");
         world.Run();
         other.Query("echo other");
         world.Run();
         End(world, one, way);
-        world.AdvanceSeconds(4.9);
+        world.AdvanceSeconds(0.08);
         Assert.Equal(0, other.Answers);
-        world.AdvanceSeconds(0.2);
+        world.AdvanceSeconds(0.02);
 
         Assert.Equal("other", other.Take().Row);
         Assert.Equal(1, world.Database.LoginCount);

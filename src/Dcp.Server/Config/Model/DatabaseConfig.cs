@@ -53,8 +53,11 @@ public sealed record DatabaseConfig
     /// <summary>The number of cores of each host; 0 if not set.</summary>
     public int AutoPoolCores { get; init; }
 
-    /// <summary>When a client disconnects, the query that still runs on its server is cancelled.</summary>
-    public bool CancelsAbandoned { get; init; }
+    /// <summary>
+    /// The statement of a client that disconnects is always or never canceled. Null cancels it if other clients wait
+    /// and it commits nothing.
+    /// </summary>
+    public bool? CancelsAbandoned { get; init; }
 
     /// <summary>Servers read from the nearest replicas, whose data is a few seconds old, and cannot write.</summary>
     public bool FollowerReads { get; init; }

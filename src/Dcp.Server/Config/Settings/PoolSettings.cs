@@ -18,6 +18,8 @@ public sealed partial record PoolerSettings
     public int MinPoolSize { get; init; }
     public int ReservePoolSize { get; init; }
     public TimeSpan ReservePoolTimeout { get; init; }
+    public int MaxAbandonedConnections { get; init; }
+    public bool LoadShedding { get; init; }
     public int MaxDbConnections { get; init; }
     public int MaxHostConnections { get; init; }
     public int HostGuaranteed { get; init; }
@@ -166,6 +168,20 @@ internal static class PoolSettings
             (s, v) => s with { ReservePoolTimeout = v },
             "How long a client waits before the reserve pool is used; 0 disables it."
         ),
+        new CountSetting(
+            "max_abandoned_connections = 32",
+            s => s.MaxAbandonedConnections,
+            (s, v) => s with { MaxAbandonedConnections = v },
+            "Extra server connections per pool, outside all other limits, that may finish the statements of "
+                + "disconnected clients; 0 allows none. See docs/overload.md."
+        ).PerDatabase(),
+        new SwitchSetting(
+            "load_shedding = 1",
+            s => s.LoadShedding,
+            (s, v) => s with { LoadShedding = v },
+            "Reorders the queue while it makes clients time out; 0 always serves them in arrival order. See "
+                + "docs/overload.md."
+        ).PerDatabase(),
         new CountSetting(
             "max_db_connections = 0",
             s => s.MaxDbConnections,

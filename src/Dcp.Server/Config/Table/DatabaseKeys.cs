@@ -88,8 +88,8 @@ internal static class DatabaseKeys
             "cancel_abandoned",
             Kinds.Boolean,
             (d, v) => d with { CancelsAbandoned = v },
-            "Cancels a disconnected client's running statement to free its server connection sooner. Default: 0. See "
-                + "docs/overload.md."
+            "1 always cancels a disconnected client's running statement, and 0 never does. If unset, dcp cancels it "
+                + "when other clients are waiting and it would commit nothing. See docs/overload.md."
         ),
         Key(
             "harmless_functions",

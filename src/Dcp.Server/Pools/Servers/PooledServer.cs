@@ -65,6 +65,12 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// <summary>The server has run queries of clients.</summary>
     internal bool HasServed { get; set; }
 
+    /// <summary>
+    /// The time at which the pool gave the server to a client; null if the server has none, or that client has given
+    /// up.
+    /// </summary>
+    internal long? LentAt { get; set; }
+
     internal long IdleSince { get; set; }
 
     /// <summary>The time of the last request that it received while it owed nothing.</summary>

@@ -6,10 +6,14 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// A server that is not in sync at the end of its lease. If its client has disconnected, the server keeps its place in
-/// the pool until its statements have ended, because PostgreSQL runs them even on a closed connection. Then its
-/// transaction is rolled back, and it is cleaned for the next client. On its reactor.
+/// A server that is not in sync at the end of its lease. If its client has disconnected, dcp watches the server until
+/// its statements have ended, because PostgreSQL runs them even on a closed connection. Then its transaction is rolled
+/// back, and it is cleaned for the next client. On its reactor.
 /// </summary>
+/// <remarks>
+/// Other clients do not wait for that. Statements that commit nothing are canceled for them. Any other finishes outside
+/// the pool, on a detached server.
+/// </remarks>
 internal sealed class AbandonedServer
 {
     private const string NotReady = "client disconnect while server was not ready";
@@ -19,25 +23,45 @@ internal sealed class AbandonedServer
     /// </summary>
     private const int MostDropped = 1024 * 1024;
 
+    /// <summary>Time between two checks for waiting clients, and for other reasons to stop waiting.</summary>
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A cancel request is repeated, because one that arrives between two statements has no effect.</summary>
+    private static readonly TimeSpan s_cancelInterval = TimeSpan.FromMilliseconds(200);
+
     /// <summary>
-    /// Time between two checks for a reason to stop waiting. A cancel request is also repeated then, because one that
-    /// arrives between two statements has no effect.
+    /// Time for which a statement may run although clients wait. A cancel request or a login costs the database a new
+    /// process, which is not worth it for a short statement.
     /// </summary>
-    private static readonly TimeSpan s_beat = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_minRuntime = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Time after the disconnect at which dcp gives up reusing the server, and lets the database see the disconnect.
+    /// With client_connection_check_interval, the database then ends the statement itself.
+    /// </summary>
+    private static readonly TimeSpan s_maxReuseWait = TimeSpan.FromSeconds(1);
 
     private readonly SessionHost _host;
     private readonly ServerConnection _server;
     private readonly AbandonedAnswers _answers;
     private readonly bool _isReset;
-    private readonly bool _cancels;
+
+    /// <inheritdoc cref="DatabaseConfig.CancelsAbandoned"/>
+    private readonly bool? _cancels;
+
+    /// <summary>Null if dcp does not see all statements of the client.</summary>
+    private readonly PendingCommit? _commit;
     private readonly long _since;
     private readonly TimeSpan _limit;
+    private (int Finished, long At)? _lastCancel;
+    private bool _isDetached;
 
     private AbandonedServer(ClientSession session, ServerConnection server, bool isHalf)
     {
         (_host, _server, _since) = (session.Host, server, server.Reactor.Now);
         _isReset = server.Pool.IsAlwaysReset || session.Mode == PoolMode.Session;
         _cancels = server.Pool.Database.Config.CancelsAbandoned;
+        _commit = session is { FollowedState: not null, FollowedStatements: not null } ? session.Lease.Commit : null;
         _limit = server.Pool.Settings.AbandonedTimeout;
         _answers = new AbandonedAnswers(server)
         {
@@ -55,7 +79,7 @@ internal sealed class AbandonedServer
     /// <param name="isLeaving">The client's session ends.</param>
     internal static void Close(ClientSession session, ServerConnection server, bool isHalf, bool isLeaving)
     {
-        var cancels = server.Pool.Database.Config.CancelsAbandoned && server.Replies.IsBusy;
+        var cancels = server.Pool.Database.Config.CancelsAbandoned == true && server.Replies.IsBusy;
         if (!isLeaving)
             server.Pool.Discard(server, isHalf ? "server received a partial message" : "server not in sync");
         else if (!server.Connection!.IsAlive)
@@ -76,7 +100,9 @@ internal sealed class AbandonedServer
         }
         finally
         {
-            if (reason is not null)
+            if (_isDetached)
+                _server.Pool.CloseDetached(_server, reason!);
+            else if (reason is not null)
                 _server.Pool.Discard(_server, reason);
         }
 
@@ -89,11 +115,10 @@ internal sealed class AbandonedServer
     /// <summary>Waits until the server runs nothing. Returns the reason to close it; null if it may stay.</summary>
     private async Task<string?> AwaitEndAsync()
     {
-        var (connection, reactor) = (_server.Connection!, _server.Reactor);
-        Signal signal = new(reactor);
+        var connection = _server.Connection!;
+        Signal signal = new(_server.Reactor);
         connection.Owner = signal;
         SendEndMark();
-        (int Finished, long At)? canceled = null;
         while (true)
         {
             _answers.Read();
@@ -101,11 +126,13 @@ internal sealed class AbandonedServer
                 return _answers.IsSpoiled ? NotReady : null;
             if (!connection.IsAlive || _answers.Dropped > MostDropped || (_answers.IsLost && !_server.Replies.IsBusy))
                 return NotReady;
-            if (_limit > TimeSpan.Zero && reactor.Elapsed(_since, reactor.Now) >= _limit)
+            if (_limit > TimeSpan.Zero && HasPassed(_limit, _since))
                 return "abandoned_timeout";
-            if (_cancels && _server.Replies.IsBusy && IsCancelDue(canceled))
+            var isInTheWay = HasPassed(s_minRuntime, _server.AskedAt) && AreClientsWaiting;
+            var cancels = _cancels ?? (isInTheWay && _commit?.IsPossible(_server.Replies.Status) == false);
+            if (cancels && _server.Replies.IsBusy && IsCancelDue)
             {
-                canceled = (_answers.Finished, reactor.Now);
+                _lastCancel = (_answers.Finished, _server.Reactor.Now);
                 if (!await CancelRequest.SendAsync(_server) || _server.IsCockroach)
                     return NotReady;
                 continue;
@@ -113,10 +140,17 @@ internal sealed class AbandonedServer
 
             if (IsUnwanted)
                 return _server.CloseNeeded ?? NotReady;
-            // The server ends its statements, finds no further request, rolls back and closes the connection.
-            if (_answers.IsLost)
+            var isOverdue = HasPassed(s_maxReuseWait, _since);
+            if (isInTheWay && (isOverdue || !cancels) && !_isDetached)
+                _isDetached = _server.Pool.TryDetach(_server);
+            if (_answers.IsLost || _isDetached || isOverdue)
+            {
+                // The server ends its statements, finds no further request, rolls back and closes the connection.
+                _answers.IsSpoiled = true;
                 connection.ShutdownOutput();
-            using Deadline beat = new(signal, s_beat);
+            }
+
+            using Deadline check = new(signal, s_checkInterval);
             await signal.WaitAsync();
         }
     }
@@ -141,11 +175,16 @@ internal sealed class AbandonedServer
     private bool IsUnwanted =>
         _server.CloseNeeded is not null || _host.RefusingServers is not null || _server.Pool.Set.IsDeparting;
 
+    /// <summary>Clients of the server's pool wait, or those of another pool at a shared limit.</summary>
+    private bool AreClientsWaiting =>
+        _server.Pool.UnderLock(static state => state.Waiting > 0)
+        || _server.Pool.Terms.IsLimitWanted(_server.Reactor.Now);
+
     /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>
-    private bool IsCancelDue((int Finished, long At)? canceled) =>
-        canceled is not { } last
-        || last.Finished != _answers.Finished
-        || _server.Reactor.Elapsed(last.At, _server.Reactor.Now) >= s_beat;
+    private bool IsCancelDue =>
+        _lastCancel is not { } last || last.Finished != _answers.Finished || HasPassed(s_cancelInterval, last.At);
+
+    private bool HasPassed(TimeSpan time, long since) => _server.Reactor.Elapsed(since, _server.Reactor.Now) >= time;
 
     /// <summary>Ends the client's transaction. Returns the reason to close the server; null if it may stay.</summary>
     private async Task<string?> RollBackAsync()

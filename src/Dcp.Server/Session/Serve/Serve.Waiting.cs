@@ -49,6 +49,12 @@ internal static partial class Serve
 
         if (session.IsOver())
             return Next.End;
+        if (ConnectionTest.TryAnswer(session))
+        {
+            BecomeIdle(session);
+            return Next.Turn;
+        }
+
         return waiter.IsOverdue && TryRefuseOverdue(session) ? Next.Turn : Next.Wait;
     }
 
@@ -85,7 +91,7 @@ internal static partial class Serve
         session.Waiter.IsOverdue = false;
         if (WaitingInput.CountRequests(session) != 1 || !MayRefuse(session))
             return false;
-        session.ServerPool.GaveUp(session.Waiter);
+        GivingUp.NoteRefusal(session);
         session.Host.Log.ClientError(session.LogName, s_overdue.Message);
         Refuse(session, s_overdue);
         return true;

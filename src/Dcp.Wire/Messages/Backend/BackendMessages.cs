@@ -75,6 +75,9 @@ public static partial class BackendMessages
     public static void WriteBindComplete(IBufferWriter<byte> output) =>
         new MessageWriter(output, BackendCode.BindComplete, 0).End();
 
+    public static void WriteEmptyQueryResponse(IBufferWriter<byte> output) =>
+        new MessageWriter(output, BackendCode.EmptyQueryResponse, 0).End();
+
     public static void WriteNoData(IBufferWriter<byte> output) =>
         new MessageWriter(output, BackendCode.NoData, 0).End();
 

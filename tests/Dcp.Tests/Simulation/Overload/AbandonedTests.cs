@@ -10,6 +10,8 @@ public sealed class AbandonedTests
     private const string One = "default_pool_size = 1";
     private const string UsualPath = "\"$user\", public";
 
+    private static readonly string[] s_cancelSettings = ["", "cancel_abandoned=0", "cancel_abandoned=1"];
+
     private static readonly Action<IBufferWriter<byte>>[] s_requests =
     [
         Query("begin"),
@@ -39,7 +41,7 @@ public sealed class AbandonedTests
                     await using var world = World.Start(
                         new WorldOptions
                         {
-                            Databases = $"app = host=10.0.0.1 cancel_abandoned={seed % 2}",
+                            Databases = $"app = host=10.0.0.1 {s_cancelSettings[seed / 3 % 3]}",
                             Settings = $"{One}\npool_mode = {(seed % 5 == 0 ? "session" : "transaction")}",
                             Reactors = 1 + (seed % 3),
                             Seed = seed,
@@ -141,12 +143,86 @@ public sealed class AbandonedTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData("", "begin; sleep 20000", 1)]
+    [InlineData("", "sleep 20000", 0)]
+    [InlineData("", "begin; sleep 20000; commit", 0)]
+    [InlineData("cancel_abandoned=0", "begin; sleep 20000", 0)]
+    [InlineData("cancel_abandoned=1", "sleep 20000", 1)]
+    [InlineData("pool_mode=session", "begin; sleep 20000", 0)]
+    [InlineData("transaction_state=ignore", "begin; sleep 20000", 0)]
+    public async Task A_waiting_client_gets_the_place_of_an_abandoned_statement(string entry, string sql, int cancels)
+    {
+        await using var world = StartWithLastingStatements(entry);
+        Abandon(world, Query(sql));
+        var next = world.Login();
+        next.Query("echo next");
+        world.AdvanceSeconds(0.15);
+
+        Assert.Equal("next", next.Take().Row);
+        Assert.Equal((cancels, 2 - cancels), (world.Database.Cancels, world.Database.Backends.Count));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_of_another_pool_gets_the_place_at_a_shared_limit()
+    {
+        await using var world = StartWithLastingStatements("max_db_connections=1");
+        var other = world.Login("bob");
+        Abandon(world, Query("begin; sleep 20000"));
+        other.Query("echo other");
+        world.AdvanceSeconds(1.5);
+
+        Assert.Equal(("other", 1), (other.Take().Row, world.Database.Cancels));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_abandoned_statement_is_canceled_only_when_a_client_waits()
+    {
+        await using var world = StartWithLastingStatements();
+        var next = world.Login();
+        Abandon(world, Query("begin; sleep 20000"));
+        world.AdvanceSeconds(5);
+        Assert.Equal(0, world.Database.Cancels);
+
+        next.Query("echo next");
+        world.AdvanceSeconds(0.05);
+        Assert.Equal(("next", 1), (next.Take().Row, world.Database.Cancels));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Abandoned_writes_use_at_most_max_abandoned_connections_beyond_the_pool()
+    {
+        await using var world = StartWithLastingStatements("max_abandoned_connections=3");
+        var jobs = new Jobs(world, 1) { Statements = ["sleep 8000"], Cancelling = 0 }.Work(workers: 2, seconds: 20);
+        world.AdvanceSeconds(22);
+
+        Assert.Equal((1 + 3, 0), (world.Database.Peak, world.Database.Cancels));
+        Assert.InRange(world.Database.ExecutedOf("sleep").Count(), 2 * 4, 3 * 4);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task The_database_sees_the_disconnect_after_a_second()
+    {
+        await using var world = World.Start(One);
+        Abandon(world, Query("sleep 20000"));
+        world.AdvanceSeconds(0.9);
+        Assert.Single(world.Database.Backends);
+
+        world.AdvanceSeconds(0.2);
+        Assert.Empty(world.Database.Backends);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task A_server_that_hangs_is_closed_after_abandoned_timeout()
     {
-        await using var world = World.Start($"{One}\nabandoned_timeout = 3");
-        world.Database.Unanswered = "never";
-        Abandon(world, Query("echo never"));
+        await using var world = World.Start($"{One}\nabandoned_timeout = 3\nmax_abandoned_connections = 0");
+        world.Database.IgnoresDisconnects = true;
+        Abandon(world, Query("sleep 20000"));
         var next = world.Login();
         next.Query("echo next");
         world.AdvanceSeconds(2.9);
@@ -184,6 +260,13 @@ public sealed class AbandonedTests
         world.AdvanceSeconds(1);
         Assert.Equal("UPDATE 1", client.Take().Tag);
         OrderTests.End(world, jobs);
+    }
+
+    private static World StartWithLastingStatements(string entry = "")
+    {
+        var world = World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}", Settings = One });
+        world.Database.IgnoresDisconnects = true;
+        return world;
     }
 
     private static void Abandon(World world, Action<IBufferWriter<byte>> request)

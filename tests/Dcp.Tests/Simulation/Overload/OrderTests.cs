@@ -111,27 +111,6 @@ public sealed class OrderTests
         End(world, jobs);
     }
 
-    [Theory]
-    [InlineData(2, 0, "0 1 2 3")]
-    [InlineData(3, 0, "3 2 1 0")]
-    [InlineData(3, 11, "0 1 2 3")]
-    public async Task The_newest_client_is_first_only_after_several_have_given_up(int gone, int pause, string order)
-    {
-        await using var world = World.Start("default_pool_size = 1");
-        var holder = world.Login();
-        holder.Ask("begin");
-        var leaving = Wait(world, gone);
-        world.AdvanceSeconds(1);
-        foreach (var client in leaving)
-            client.Close();
-        world.AdvanceSeconds(pause);
-        Wait(world, 4);
-        holder.Ask("commit");
-
-        Assert.Equal(order, string.Join(' ', world.Database.ExecutedOf("echo").Select(text => text[5..])));
-        world.AssertClean();
-    }
-
     internal static World Start(int reactors = 1, int? seed = null, string settings = "") =>
         World.Start(
             new WorldOptions
@@ -147,17 +126,5 @@ public sealed class OrderTests
         foreach (var jobs in all)
             jobs.AssertEnded();
         world.AssertClean();
-    }
-
-    private static SimClient[] Wait(World world, int count)
-    {
-        SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => world.Login())];
-        foreach (var (number, client) in clients.Index())
-        {
-            client.Query($"echo {number}");
-            world.Run();
-        }
-
-        return clients;
     }
 }

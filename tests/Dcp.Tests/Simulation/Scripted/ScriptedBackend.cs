@@ -188,7 +188,7 @@ internal sealed partial class ScriptedBackend : IDisposable
             over = true;
             _signal.Set();
         });
-        while (!over && !_cancelled && !IsGone)
+        while (!over && !_cancelled && (!IsGone || _database.IgnoresDisconnects))
             await _signal.WaitAsync();
         timer.Cancel();
     }

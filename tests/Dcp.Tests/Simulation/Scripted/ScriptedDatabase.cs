@@ -93,6 +93,9 @@ internal sealed class ScriptedDatabase
         return question.Columns.Length == 2 ? [user, secret] : [secret];
     }
 
+    /// <summary>A statement keeps running after its connection is closed, as on PostgreSQL by default.</summary>
+    internal bool IgnoresDisconnects { get; set; }
+
     /// <summary>Received data is not read.</summary>
     internal bool IsStalled { get; private set; }
 

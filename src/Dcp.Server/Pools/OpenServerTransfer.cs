@@ -1,0 +1,54 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Moves open servers out of a pool and into it: for a takeover, or to finish an abandoned statement.
+/// </summary>
+internal static class OpenServerTransfer
+{
+    /// <summary>
+    /// Removes all idle servers, for another process. <see cref="Departed"/> has to be called for each. Any thread.
+    /// </summary>
+    internal static IReadOnlyList<ServerConnection> RemoveAllIdle(this Pool pool) =>
+        [.. pool.UnderLock(static state => state.RemoveIdle()).Cast<ServerConnection>()];
+
+    /// <summary>Forgets a server that stays open, and frees its place. On its reactor.</summary>
+    internal static void Departed(this Pool pool, ServerConnection server)
+    {
+        pool.UnderLock(state => state.Closed(server));
+        server.GiveMember();
+        pool.Terms.Give(server.Kind);
+        PoolSet.ServerClosed(pool);
+    }
+
+    /// <summary>
+    /// Adds a server from another process. It counts under the limits but is accepted even above them. It is closed
+    /// when it comes back and there are too many. The caller has the server. On its reactor.
+    /// </summary>
+    internal static void Adopt(this Pool pool, ServerConnection server)
+    {
+        server.Home = server.Reactor.Index;
+        pool.UnderLock(state => state.Adopt(server));
+        pool.Terms.Take();
+        pool.Set.Log.ServerConnected(server.LogName, server.LocalAddress);
+    }
+
+    /// <summary>
+    /// Frees the place of a server that keeps running an abandoned statement. False if too many do. Otherwise the
+    /// caller has to call <see cref="CloseDetached"/>. On its reactor.
+    /// </summary>
+    internal static bool TryDetach(this Pool pool, ServerConnection server)
+    {
+        if (pool.Settings.MaxAbandonedConnections is not (> 0 and var limit) || !pool.Detached.TryTake(limit))
+            return false;
+        pool.Set.Log.Note($"{server.LogName} leaves the pool to finish the statement of a disconnected client");
+        pool.Departed(server);
+        return true;
+    }
+
+    /// <summary>Closes a server after <see cref="TryDetach"/>. On its reactor.</summary>
+    internal static void CloseDetached(this Pool pool, ServerConnection server, string reason)
+    {
+        server.Close(reason);
+        pool.Detached.Give();
+    }
+}

@@ -1,0 +1,98 @@
+using Dcp.SystemTests.Isolation;
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Wire;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>A pool with one server connection, which the statement of a disconnected client occupies.</summary>
+public sealed class AbandonedStatementTests(PostgresFixture postgres)
+{
+    private const string Insert = "insert into written select 1 from gate";
+
+    private const string Schema = """
+        create table gate as select 1 as id;
+        create table written (id int);
+        create function write() returns int language plpgsql as $$ begin insert into written values (1); return 1; end $$;
+        create view writing as select write() from gate;
+        create procedure save() language plpgsql as $$ begin perform from gate; perform write(); commit; end $$
+        """;
+
+    private static readonly Request[] s_canceled =
+    [
+        Request.Query("select * from gate"),
+        Request.Query("select * from gate for update"),
+        Request.Query("copy gate to stdout"),
+        Batch("with one as (select * from gate) select count(*) from one"),
+        Request.Query($"begin; {Insert}"),
+        Request.Pipeline([Request.Query("begin"), Request.Query(Insert)]),
+        Batch("begin", Insert),
+    ];
+
+    private static readonly Request[] s_committed =
+    [
+        Request.Query(Insert),
+        Batch(Insert),
+        Request.Query("select write() from gate"),
+        Request.Query("select * from writing"),
+        Request.Query($"with added as ({Insert} returning id) select * from added"),
+        Request.Query("call save()"),
+        Request.Query("insert into written values (1); select * from gate"),
+        Request.Query($"begin; {Insert}; commit"),
+        Batch("insert into written values (1)", "select * from gate"),
+        Batch("begin", Insert, "commit"),
+        Request.Pipeline([Batch("begin"), Batch("select write()"), Batch("table gate"), Batch("end")]),
+    ];
+
+    [Fact]
+    public async Task An_abandoned_statement_is_canceled_for_a_waiting_client_unless_it_would_commit()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.ConnectAsync(database);
+        await using var locker = await postgres.ConnectAsync(database);
+        await direct.ExecuteAsync(Schema);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
+        );
+        await using var next = await pooler.ConnectAsync(database);
+
+        foreach (var request in s_canceled)
+            Assert.Equal((request.Story, "0"), (request.Story, await CountBlockedAsync(request)));
+
+        foreach (var request in s_committed)
+        {
+            Assert.Equal((request.Story, "1"), (request.Story, await CountBlockedAsync(request)));
+            Assert.Equal((request.Story, 1), (request.Story, await direct.ExecuteAsync("delete from written")));
+        }
+
+        Assert.Equal("1", await CountBlockedAsync(Request.Query("select * into copied from gate")));
+        Assert.Equal("1", await direct.ScalarAsync("select count(*) from copied"));
+
+        // Abandons the request behind a lock, and counts the statements that are left once the next client is served.
+        async Task<string?> CountBlockedAsync(Request request)
+        {
+            await next.ExecuteAsync("select 1");
+            await locker.ExecuteAsync("begin; lock gate");
+            using (var leaving = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
+            {
+                await leaving.SendAsync(request);
+                await direct.UntilWaitingForLockAsync(database);
+            }
+
+            await next.ExecuteAsync("select 1");
+            var blocked = await direct.ScalarAsync(
+                "select count(*) from pg_locks where relation = 'gate'::regclass "
+                    + "and not granted and database = (select oid from pg_database where datname = current_database())"
+            );
+            // The second lock is granted when the abandoned transaction has ended.
+            await locker.ExecuteAsync("commit; begin; lock gate; commit");
+            return blocked;
+        }
+    }
+
+    private static Request Batch(params string[] statements) =>
+        Request.Of(
+            $"batch: {string.Join(", ", statements)}",
+            1,
+            [.. statements.SelectMany(sql => new[] { Say.Parse("", sql), Say.Bind(""), Say.Execute }), Say.Sync]
+        );
+}

@@ -1,0 +1,149 @@
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>The start and the end of load shedding. Four servers run 80 statements of 50 ms a second.</summary>
+public sealed class SheddingTests
+{
+    /// <summary>Each request of the workers takes 0.7 s, and times out after 1 s.</summary>
+    [Theory]
+    [InlineData(3, 0.3, 0.3)]
+    [InlineData(1, 0.25, 15)]
+    [InlineData(2, 0.02, 15)]
+    [InlineData(2, 0.67, 15)]
+    public async Task Clients_that_give_up_early_cause_no_timeout_in_a_pool_that_copes(
+        int impatient,
+        double timeout,
+        double seconds
+    )
+    {
+        await using var world = OrderTests.Start();
+        var workers = new Jobs(world, 1).Work(workers: 56, seconds: 18);
+        world.AdvanceSeconds(2);
+        var others = new Jobs(world, 2) { Patience = [timeout] }.Work(impatient, seconds);
+        world.AdvanceSeconds(18);
+
+        Assert.InRange(others.FailedSince(), 3, int.MaxValue);
+        Assert.Equal(0, workers.FailedSince());
+        Assert.InRange(workers.Slowest, 0.7, 0.8);
+        OrderTests.End(world, workers, others);
+    }
+
+    [Fact]
+    public async Task A_deploy_that_ends_every_client_with_a_server_starts_no_shedding()
+    {
+        await using var world = OrderTests.Start();
+        var workers = new Jobs(world, 1).Work(workers: 40, seconds: 6);
+        world.AdvanceSeconds(2);
+        var ended = new Jobs(world, 2) { Patience = [0.52], Cancelling = 0 }.Work(workers: 16, seconds: 0.1);
+        world.AdvanceSeconds(6);
+
+        Assert.InRange(ended.FailedSince(), 12, 16);
+        Assert.InRange(workers.Slowest, 0.5, 0.75);
+        OrderTests.End(world, workers, ended);
+    }
+
+    /// <summary>Served in order, a stuck request holds its server only for the rest of its timeout.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Requests_that_are_stuck_behind_a_lock_start_no_shedding(double cancelling)
+    {
+        await using var world = OrderTests.Start();
+        var fast = new Jobs(world, 1) { Statements = ["sleep 2"] }.Arrive(20, 13);
+        world.AdvanceSeconds(1);
+        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], Cancelling = cancelling }.Arrive(12, 12);
+        world.AdvanceSeconds(15);
+
+        Assert.Equal(0, stuck.UsefulSince());
+        Assert.InRange(fast.FailedSince(), 0, fast.Started / 50);
+        OrderTests.End(world, fast, stuck);
+    }
+
+    [Fact]
+    public async Task Trivial_requests_that_still_succeed_do_not_hide_an_overload()
+    {
+        await using var world = OrderTests.Start();
+        var trivial = new Jobs(world, 1) { Statements = ["echo 1"] }.Arrive(160, 8);
+        var jobs = new Jobs(world, 2).Arrive(160, 8);
+        var began = jobs.Now;
+        world.AdvanceSeconds(8);
+
+        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 6 * 80, (6 * 80) + 4);
+        world.AdvanceSeconds(4);
+        OrderTests.End(world, trivial, jobs);
+    }
+
+    [Fact]
+    public async Task A_database_that_suddenly_becomes_slow_starts_shedding()
+    {
+        await using var world = OrderTests.Start();
+        var before = new Jobs(world, 1) { Statements = ["sleep 5"] }.Work(workers: 8, seconds: 1);
+        world.AdvanceSeconds(1);
+        var jobs = new Jobs(world, 2) { Statements = ["sleep 200"] }.Arrive(60, 12);
+        var began = jobs.Now;
+        world.AdvanceSeconds(12);
+
+        Assert.InRange(jobs.UsefulSince(began + 4), 0.9 * 8 * 20, (8 * 20) + 4);
+        world.AdvanceSeconds(4);
+        OrderTests.End(world, before, jobs);
+    }
+
+    [Theory]
+    [InlineData(1.2)]
+    [InlineData(1.6)]
+    public async Task Clients_with_a_longer_timeout_are_served_as_in_the_order_of_arrival(double timeout)
+    {
+        await using var world = OrderTests.Start();
+        var patient = new Jobs(world, 1) { Patience = [timeout] }.Arrive(50, 10);
+        var hasty = new Jobs(world, 2).Arrive(120, 10);
+        world.AdvanceSeconds(14);
+
+        Assert.Equal(0, patient.FailedSince());
+        OrderTests.End(world, patient, hasty);
+    }
+
+    [Fact]
+    public async Task Without_load_shedding_the_oldest_client_is_always_first()
+    {
+        await using var world = OrderTests.Start(settings: "load_shedding = 0");
+        var jobs = new Jobs(world, 1).Arrive(240, 5);
+        var began = jobs.Now;
+        world.AdvanceSeconds(9);
+
+        Assert.InRange(jobs.UsefulSince(began + 2), 0, 20);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task Shedding_ends_although_an_impatient_probe_keeps_giving_up()
+    {
+        await using var world = OrderTests.Start();
+        var burst = new Jobs(world, 1).Arrive(240, 3);
+        var probe = new Jobs(world, 2) { Patience = [0.25] }.Work(workers: 1, seconds: 9);
+        world.AdvanceSeconds(3);
+        Assert.True(IsShedding(world));
+
+        var workers = new Jobs(world, 3).Work(workers: 40, seconds: 6);
+        world.AdvanceSeconds(5);
+        Assert.False(IsShedding(world));
+        Assert.NotEqual(0, probe.FailedSince(probe.Now - 1));
+        world.AdvanceSeconds(3);
+        OrderTests.End(world, burst, probe, workers);
+    }
+
+    [Fact]
+    public async Task A_login_with_new_startup_parameters_does_not_wait_behind_requests()
+    {
+        await using var world = OrderTests.Start();
+        var workers = new Jobs(world, 1).Work(workers: 56, seconds: 3);
+        world.AdvanceSeconds(2);
+        var client = world.Join(parameters: ("TimeZone", "Asia/Tokyo"));
+        Assert.False(client.IsReady);
+
+        world.AdvanceSeconds(0.06);
+        Assert.True(client.IsReady);
+        world.AdvanceSeconds(2);
+        OrderTests.End(world, workers);
+    }
+
+    private static bool IsShedding(World world) => world.Pools.All.Single().UnderLock(state => state.Overload.IsAcute);
+}
