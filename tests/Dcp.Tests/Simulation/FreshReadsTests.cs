@@ -25,6 +25,32 @@ public sealed class FreshReadsTests
         world.AssertClean();
     }
 
+    /// <summary>Transaction 100 stays open and writes. Transaction 101 has committed, and is on the disk or not.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_read_waits_for_commits_but_not_for_the_rows_of_an_open_transaction(bool hasCommit)
+    {
+        await using var world = Start("statement", out var standby);
+        var client = Login(world);
+        world.Database.Schema.Log = new(false, 300, 1)
+        {
+            Flushed = 200,
+            Snapshot = new(100, 102, 1),
+            Commits = 1,
+        };
+        standby.Schema.Log = new(true, 200, 1)
+        {
+            Snapshot = new(100, hasCommit ? 102 : 100, 0),
+            Commits = hasCommit ? 1 : 0,
+        };
+
+        Assert.Null(Wait(world, client, Read).Error);
+        Assert.Equal(hasCommit ? (0, 1) : (1, 0), Count(world, standby, "values"));
+        Assert.Single(world.Database.Queries, sql => sql.Contains("txid_status", StringComparison.Ordinal));
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task Reads_do_not_wait_for_a_standby_that_is_known_to_need_longer()
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 
@@ -106,6 +107,51 @@ public sealed class MarksTests
         Assert.Equal(20 + FlushDelay, Of(399, oldest: 5).Covered);
     }
 
+    [Fact]
+    public void A_probe_lists_the_transactions_that_may_have_ended_since_a_mark_that_the_standby_has()
+    {
+        Add(10, Unflushed(100, 100, "5:9:5,7"));
+        Add(20, Unflushed(300, 200, "5:11:5,7"));
+        Add(30, Unflushed(400, 200, "5:12:5"));
+        var probe = Probe(Standby(200))!;
+
+        Assert.Contains("generate_series(9::int8,11::int8)", probe.Column, StringComparison.Ordinal);
+        Assert.Contains("'{5,7}'", probe.Column, StringComparison.Ordinal);
+        Assert.Equal(10, _marks.ProgressOf(Standby(200)).Covered);
+        Assert.Equal(new(30, null, null), _marks.ProgressOf(Standby(200), probe));
+
+        // It says nothing about a standby that lacks the earlier mark, or about a later commit.
+        Assert.Null(_marks.ProbeFor(Standby(99), passed: null));
+        Add(40, Unflushed(500, 200, "12:12:"));
+        Assert.Equal(30, _marks.ProgressOf(Standby(200), probe).Covered);
+    }
+
+    [Fact]
+    public void A_probe_does_not_reach_across_a_restart_of_the_primary()
+    {
+        Add(10, Unflushed(100, 100, "5:9:5"));
+        Add(20, Unflushed(300, 200, "5:11:5"));
+        var probe = Probe(Standby(200));
+        _marks.Interrupt();
+        Add(30, Unflushed(400, 200, "5:11:5"));
+
+        Assert.Null(Probe(Standby(200)));
+        Assert.Equal(20, _marks.ProgressOf(Standby(200), probe).Covered);
+    }
+
+    [Theory]
+    [InlineData(RunningTransactions.Capacity, 2000, true)]
+    [InlineData(RunningTransactions.Capacity + 1, 1, false)]
+    [InlineData(1, 2001, false)]
+    public void A_probe_is_limited_in_size(int running, int later, bool isMade)
+    {
+        var ids = string.Join(',', Enumerable.Range(5, running));
+        Add(10, Unflushed(100, 100, $"5:100:{ids}"));
+        Add(20, Unflushed(300, 200, $"5:{100 + later}:{ids}"));
+
+        Assert.Equal(isMade, Probe(Standby(200)) is not null);
+    }
+
     [Theory]
     [InlineData("200ms", 600)]
     [InlineData("1s", 3000)]
@@ -114,7 +160,8 @@ public sealed class MarksTests
         var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay, null)!.Value;
 
         Assert.Equal((0x20ul, 0x10ul, -42L), (position.Position, position.Flushed, position.System));
-        Assert.Equal(new Snapshot(5, 9, 2), position.Snapshot);
+        Assert.Equal((5, 9, 2), (position.Snapshot.Oldest, position.Snapshot.Next, position.Snapshot.Running));
+        Assert.Equal((5, 7), (position.Snapshot.RunningIds[0], position.Snapshot.RunningIds[1]));
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), position.FlushDelay);
     }
 
@@ -151,6 +198,23 @@ public sealed class MarksTests
 
     private static LogPosition Primary(ulong position) =>
         new(false, position, 1) { Snapshot = new((long)position, (long)position, 0) };
+
+    private static LogPosition Unflushed(ulong position, ulong flushed, string snapshot) =>
+        new(false, position, 1)
+        {
+            Flushed = flushed,
+            Snapshot = Snapshot.Parse(Encoding.ASCII.GetBytes(snapshot))!.Value,
+        };
+
+    private static LogPosition Standby(ulong position) => new(true, position, 1) { Snapshot = new(5, 9, 0) };
+
+    /// <summary>The probe for a standby, after the primary has answered it.</summary>
+    private CommitProbe? Probe(LogPosition standby)
+    {
+        _marks.ConsiderProbe(standby, passed: null, before: long.MaxValue);
+        _marks.Probe?.Commits = 1;
+        return _marks.ProbeFor(standby, passed: null);
+    }
 
     private void Add(params (long AskedAt, ulong Position)[] marks)
     {

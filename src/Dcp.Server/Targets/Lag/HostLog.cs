@@ -53,6 +53,12 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
     /// <summary>The time of the last question, as a <see cref="LagWatch.Now"/>.</summary>
     internal long AskedAt { get; private set; } = Progress.Never;
 
+    /// <summary>The probe that was part of the last question, or null.</summary>
+    internal CommitProbe? Probe { get; private set; }
+
+    /// <summary>The last probe that the standby has passed in the present session, or null.</summary>
+    internal CommitProbe? Passed { get; private set; }
+
     /// <inheritdoc cref="LogSession.AskingSince"/>
     internal long? AskingSince => _session?.AskingSince;
 
@@ -101,10 +107,11 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
             watch.Run((_session = new LogSession(reactor, this)).RunAsync());
     }
 
-    internal void Ask(bool isWhole)
+    internal void Ask(bool isWhole, CommitProbe? probe = null)
     {
+        Probe = probe;
         AskedAt = watch.Stamp(Volatile.Read(ref _wanted));
-        _session!.Ask(isWhole);
+        _session!.Ask(isWhole, probe);
         Volatile.Write(ref _askingSince, reactor.Now);
     }
 
@@ -118,7 +125,7 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
     internal void Compare(Marks marks)
     {
         var (before, now) = (Progress.MissingSince, reactor.Now);
-        Publish(Position is { InRecovery: true } position ? marks.ProgressOf(position) : Progress.Unknown);
+        Publish(Position is { InRecovery: true } position ? marks.ProgressOf(position, Passed) : Progress.Unknown);
         if (before is not { } since || Progress.Covered < since)
             return;
         Volatile.Write(ref _delay, now - since);
@@ -138,6 +145,8 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
         (Position, Silence, _refusals, MayBeHeldUp) = (position, null, 0, position.MayBeHeldUp);
         Volatile.Write(ref _askingSince, None);
         Volatile.Write(ref _replayed, position.Position);
+        if (Probe is { Commits: { } commits } && position.Commits == commits)
+            Passed = Probe;
         watch.Learn(this, isNew);
         // A reader that sees this time has to see the progress of the same answer.
         Volatile.Write(ref _answered, AskedAt);
@@ -160,7 +169,7 @@ internal sealed class HostLog(LagWatch watch, Reactor reactor) : LogSession.IOwn
 
     private void Forget()
     {
-        (_session, Position) = (null, null);
+        (_session, Position, Passed) = (null, null, null);
         Volatile.Write(ref _answered, Progress.Never);
         Volatile.Write(ref _askingSince, None);
         Publish(Progress.Unknown);

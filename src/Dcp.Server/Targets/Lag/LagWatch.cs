@@ -19,6 +19,9 @@ internal sealed partial class LagWatch
     /// <summary>A standby that lacks a mark is asked again after this part of the mark's age.</summary>
     private const int Backoff = 4;
 
+    /// <summary>Age of a mark before it gets a probe. On a busy primary, the next commit makes that unnecessary.</summary>
+    private static readonly TimeSpan s_probeDelay = TimeSpan.FromMilliseconds(2);
+
     private readonly Reactor _reactor;
     private readonly PoolerLog _log;
     private readonly Marks _marks = new();
@@ -62,13 +65,16 @@ internal sealed partial class LagWatch
     {
         if (isNew)
             FindPrimary();
+        var position = host.Position!.Value;
         if (!ReferenceEquals(host, _primary))
         {
             host.Compare(_marks);
+            if (position.InRecovery && _patience > 0)
+                _marks.ConsiderProbe(position, host.Passed, before: _reactor.Now - _reactor.ToTicks(s_probeDelay));
             return;
         }
 
-        var position = host.Position!.Value;
+        host.Probe?.Commits ??= position.Commits;
         _marks.Add(position, host.AskedAt, _reactor.Now + _reactor.ToTicks(position.FlushDelay));
         CompareAll();
         Volatile.Write(ref _markedAt, host.AskedAt);
@@ -172,13 +178,14 @@ internal sealed partial class LagWatch
         var (now, next) = (_reactor.Clock.GetTimestamp(), long.MaxValue);
         foreach (var host in _hosts.Values)
         {
+            var probe = ProbeFor(host);
             var due =
                 !host.CanAsk ? long.MaxValue
-                : host.IsWanted ? now
+                : host.IsWanted || (probe is not null && probe != host.Probe) ? now
                 : DueOf(host, now);
             // The whole question shows why a standby is slow.
             if (due <= now)
-                host.Ask(isWhole: host.Progress.MissingSince < now - (_patience / 2));
+                host.Ask(isWhole: probe is null && host.Progress.MissingSince < now - (_patience / 2), probe);
             else
                 next = Math.Min(next, due);
         }
@@ -186,6 +193,16 @@ internal sealed partial class LagWatch
         if (next != long.MaxValue && _poll is not { IsPending: true })
             _poll = _reactor.Schedule(_reactor.Elapsed(now, next) + TimeSpan.FromMicroseconds(100), _step);
     }
+
+    /// <summary>The primary answers a probe first, and then the standbys do until they pass it.</summary>
+    private CommitProbe? ProbeFor(HostLog host) =>
+        ReferenceEquals(host, _primary)
+            ? _marks.Probe is { Commits: null } probe
+                ? probe
+                : null
+            : host.Position is { InRecovery: true } position
+                ? _marks.ProbeFor(position, host.Passed)
+                : null;
 
     /// <summary>
     /// The time of the next question to a standby that lacks a mark. Without waiting readers, it is still asked for a

@@ -14,7 +14,8 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// One query for primaries and standbys, because a host may have been promoted since the last one. A confirmed
     /// commit is before the insert position; with <c>synchronous_commit = off</c> it may be after all others. Only
     /// members of pg_monitor can read the timeline that a standby receives. Others see a new one after the next
-    /// checkpoint, and until then the standby counts as one on the old timeline.
+    /// checkpoint, and until then the standby counts as one on the old timeline. PostgreSQL 19 calls BufferPin
+    /// Buffer.
     /// </summary>
     internal const string Question = """
         SELECT r,
@@ -29,7 +30,8 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
           pg_catalog.current_setting('wal_writer_delay'),
           CASE WHEN pg_catalog.pg_last_wal_replay_lsn() < pg_catalog.pg_last_wal_receive_lsn() THEN NOT EXISTS(
             SELECT FROM pg_catalog.pg_stat_activity WHERE backend_type = 'startup' AND coalesce(
-              wait_event_type NOT IN ('Lock', 'BufferPin') AND wait_event NOT LIKE 'RecoveryConflict%', true)) END
+              wait_event_type NOT IN ('Lock', 'BufferPin', 'Buffer') AND wait_event NOT LIKE 'RecoveryConflict%',
+              true)) END
         FROM pg_catalog.pg_is_in_recovery() r
         """;
 
@@ -64,6 +66,9 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// </summary>
     internal bool MayBeHeldUp { get; init; }
 
+    /// <summary>The answer to a <see cref="CommitProbe"/>: a hash of the transactions that have committed.</summary>
+    internal long? Commits { get; init; }
+
     /// <summary>The position in PostgreSQL's format: <c>16/B374D848</c>.</summary>
     internal string Text => $"{Position >> 32:X}/{(uint)Position:X}";
 
@@ -71,12 +76,13 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
     /// <param name="known">The last answer. It has the columns that a short question leaves out.</param>
     internal static LogPosition? Parse(ReadOnlySpan<byte> body, in LogPosition known)
     {
-        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 8))
+        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 5 or 8))
             return null;
-        var (read, column) = (known, 0);
+        var (read, column) = (known with { Commits = null }, 0);
         foreach (var value in row.Values)
         {
-            if (read.With(column++, value.Bytes) is not { } next)
+            var isProbe = column == 4 && row.Values.Count == 5;
+            if ((isProbe ? read.WithCommits(value.Bytes) : read.With(column++, value.Bytes)) is not { } next)
                 return null;
             read = next;
         }
@@ -106,6 +112,9 @@ internal readonly record struct LogPosition(bool InRecovery, ulong Position, uin
         int.TryParse(text.TrimEnd("sm"u8), CultureInfo.InvariantCulture, out var number)
             ? TimeSpan.FromMilliseconds(number * (text.EndsWith("ms"u8) ? 1 : 1000))
             : s_longestDelay;
+
+    private LogPosition? WithCommits(ReadOnlySpan<byte> cell) =>
+        long.TryParse(cell, CultureInfo.InvariantCulture, out var hash) ? this with { Commits = hash } : null;
 
     private LogPosition? With(int column, ReadOnlySpan<byte> cell) =>
         column switch

@@ -59,13 +59,14 @@ internal sealed class LogSession(Reactor reactor, LogSession.IOwner owner)
     }
 
     /// <param name="isWhole">Also ask for the host's role, timeline and cluster.</param>
-    internal void Ask(bool isWhole)
+    /// <param name="probe">A question to add to a short one, or null.</param>
+    internal void Ask(bool isWhole, CommitProbe? probe = null)
     {
-        _session!.Send(
+        var sql =
             isWhole || _last is not { } last ? LogPosition.Question
             : last.InRecovery ? LogPosition.OfStandby
-            : LogPosition.OfPrimary
-        );
+            : LogPosition.OfPrimary;
+        _session!.Send(probe is null || sql == LogPosition.Question ? sql : $"{sql},{probe.Column}");
         AskingSince = reactor.Now;
     }
 

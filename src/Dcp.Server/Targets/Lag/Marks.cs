@@ -10,12 +10,16 @@ namespace Dcp.Server.Targets;
 /// <param name="Flushed">The part of that which is on the disk, and which standbys can therefore have.</param>
 internal readonly record struct Mark(long Since, long Until, ulong Position, ulong Flushed, Snapshot Snapshot)
 {
+    /// <summary>The transaction numbers of two marks can only be compared if this is the same.</summary>
+    internal int Epoch { get; init; }
+
     /// <summary>
     /// The position alone is not enough: reads write to the log too, and the end of that may stay in the primary's
     /// memory until the next commit.
     /// </summary>
-    internal bool IsReachedBy(in LogPosition standby) =>
-        standby.Position >= Position || standby.Snapshot.Oldest >= Snapshot.Next;
+    /// <param name="passed">The last probe that the standby has passed, or null.</param>
+    internal bool IsReachedBy(in LogPosition standby, CommitProbe? passed) =>
+        standby.Position >= Position || standby.Snapshot.Oldest >= Snapshot.Next || passed?.Covers(this) == true;
 }
 
 /// <summary>A standby's place among the marks. All values are timestamps.</summary>
@@ -46,6 +50,10 @@ internal sealed class Marks
 
     /// <summary>The time from which the commits of the last mark are on the disk; null after a new login.</summary>
     private long? _flushedAt;
+    private int _epoch;
+
+    /// <summary>The probe for the last mark that has needed one, in the present epoch; else null.</summary>
+    internal CommitProbe? Probe { get; private set; }
 
     /// <summary>The primary's last answer; null if there are no marks.</summary>
     internal LogPosition? Primary { get; private set; }
@@ -67,27 +75,29 @@ internal sealed class Marks
         // After a crash the log may end earlier than before, if commits did not wait for the disk.
         while (_marks.Count > 0 && _marks[^1].Position > primary.Position)
             _marks.RemoveAt(_marks.Count - 1);
-        Append(new Mark(askedAt, askedAt, primary.Position, primary.Flushed, primary.Snapshot));
+        Append(new Mark(askedAt, askedAt, primary.Position, primary.Flushed, primary.Snapshot) { Epoch = _epoch });
         _flushedAt = flushedAt;
     }
 
     /// <summary>Notes that the primary may have restarted, after which it may use transaction numbers again.</summary>
-    internal void Interrupt() => _flushedAt = null;
+    internal void Interrupt() => (_flushedAt, Probe, _epoch) = (null, null, _epoch + 1);
 
     internal void Clear()
     {
         _marks.Clear();
-        (Primary, _flushedAt) = (null, null);
+        Primary = null;
+        Interrupt();
     }
 
-    internal Progress ProgressOf(in LogPosition standby)
+    /// <param name="passed">The last probe that the standby has passed, or null.</param>
+    internal Progress ProgressOf(in LogPosition standby, CommitProbe? passed = null)
     {
         var progress = Progress.Unknown;
         var isComparable = IsComparable(standby);
         for (var i = _marks.Count - 1; i >= 0; i--)
         {
             var mark = _marks[i];
-            if (isComparable && mark.IsReachedBy(standby))
+            if (isComparable && mark.IsReachedBy(standby, passed))
                 return progress with { Covered = mark.Until };
             var lags = !isComparable || mark.Flushed > standby.Position;
             progress = new Progress(Progress.Never, mark.Since, lags ? mark.Since : progress.LagSince);
@@ -95,6 +105,36 @@ internal sealed class Marks
 
         return progress;
     }
+
+    /// <summary>
+    /// Makes a <see cref="Probe"/> for the last mark, if a standby has not reached it but seems to have its commits.
+    /// </summary>
+    /// <param name="before">A later mark gets none yet.</param>
+    internal void ConsiderProbe(in LogPosition standby, CommitProbe? passed, long before)
+    {
+        if (_flushedAt is null || !IsComparable(standby))
+            return;
+        var last = _marks[^1];
+        var seemsCurrent = standby.Position >= last.Flushed || standby.Snapshot.Next >= last.Snapshot.Next;
+        if (!seemsCurrent || last.Since > before || last.IsReachedBy(standby, passed) || Probe?.Covers(last) == true)
+            return;
+        for (var i = _marks.Count - 2; i >= 0 && CommitProbe.IsPossible(_marks[i], last); i--)
+        {
+            if (!_marks[i].IsReachedBy(standby, passed))
+                continue;
+            Probe = new CommitProbe(_marks[i], last);
+            return;
+        }
+    }
+
+    /// <summary>The probe that this standby could pass now; null if there is none, or it would prove nothing new.</summary>
+    internal CommitProbe? ProbeFor(in LogPosition standby, CommitProbe? passed) =>
+        Probe is { Commits: not null } probe
+        && IsComparable(standby)
+        && probe.Earlier.IsReachedBy(standby, passed)
+        && !probe.Mark.IsReachedBy(standby, passed)
+            ? probe
+            : null;
 
     private bool IsComparable(in LogPosition host) =>
         Primary is { } primary && primary.System == host.System && primary.Timeline == host.Timeline;

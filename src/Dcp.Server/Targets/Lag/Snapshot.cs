@@ -8,6 +8,9 @@ namespace Dcp.Server.Targets;
 /// <param name="Running">The number of transactions between the two that have not. Standbys report none.</param>
 internal readonly record struct Snapshot(long Oldest, long Next, int Running)
 {
+    /// <summary>The numbers of the running transactions, as far as they fit.</summary>
+    internal RunningTransactions RunningIds { get; init; }
+
     /// <summary>A count that increases whenever a transaction ends that has written.</summary>
     internal long Ended => Next - Running;
 
@@ -15,11 +18,27 @@ internal readonly record struct Snapshot(long Oldest, long Next, int Running)
     internal static Snapshot? Parse(ReadOnlySpan<byte> text)
     {
         var (first, last) = (text.IndexOf((byte)':'), text.LastIndexOf((byte)':'));
-        return
-            first < last
-            && long.TryParse(text[..first], CultureInfo.InvariantCulture, out var oldest)
-            && long.TryParse(text[(first + 1)..last], CultureInfo.InvariantCulture, out var next)
-            ? new Snapshot(oldest, next, last == text.Length - 1 ? 0 : text.Count((byte)',') + 1)
-            : null;
+        if (
+            first == last
+            || !TryParse(text[..first], out var oldest)
+            || !TryParse(text[(first + 1)..last], out var next)
+        )
+            return null;
+        var list = text[(last + 1)..];
+        if (list.IsEmpty)
+            return new Snapshot(oldest, next, 0);
+        RunningTransactions ids = default;
+        var running = 0;
+        foreach (var id in list.Split((byte)','))
+        {
+            if (running < RunningTransactions.Capacity && !TryParse(list[id], out ids[running]))
+                return null;
+            running++;
+        }
+
+        return new Snapshot(oldest, next, running) { RunningIds = ids };
     }
+
+    private static bool TryParse(ReadOnlySpan<byte> text, out long number) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out number);
 }

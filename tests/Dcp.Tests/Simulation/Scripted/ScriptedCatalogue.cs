@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dcp.Server.Config;
 using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -37,6 +38,10 @@ internal static class ScriptedCatalogue
             "select"
                 when question.Text is LogPosition.Question or LogPosition.OfPrimary or LogPosition.OfStandby
                     && schema.Log is { } log => [Position(schema, log, isWhole: question.Text == LogPosition.Question)],
+            "select" when question.Text.Contains("txid_status", StringComparison.Ordinal) && schema.Log is { } log =>
+            [
+                [.. Position(schema, log, isWhole: false), $"{log.Commits ?? (long)log.Position}"],
+            ],
             "select"
                 when question.Text.EndsWith("\"dcp.position\"", StringComparison.Ordinal)
                     && schema.Log is { InRecovery: false } log =>
@@ -48,6 +53,10 @@ internal static class ScriptedCatalogue
                 ["4.8"],
             ],
             "select" when question.Text.Contains("gossip_nodes", StringComparison.Ordinal) => schema.Nodes.Chunk(1),
+            "select" when question.Text == CheckConfig.None.Query =>
+            [
+                ["1"],
+            ],
             "tick" =>
             [
                 [(++schema.Ticks).ToString(CultureInfo.InvariantCulture)],
@@ -67,7 +76,7 @@ internal static class ScriptedCatalogue
         };
     }
 
-    /// <summary>Each byte of the log stands for one transaction.</summary>
+    /// <summary>Each byte of the log stands for one transaction, unless the log has a snapshot.</summary>
     private static string[] Position(ScriptedSchema schema, LogPosition log, bool isWhole)
     {
         schema.Positions++;
@@ -76,7 +85,9 @@ internal static class ScriptedCatalogue
             log.InRecovery ? "t" : "f",
             log.Text,
             (log with { Position = log.Flushed }).Text,
-            $"{log.Position}:{log.Position}:",
+            log.Snapshot is { Next: > 0 } given
+                ? $"{given.Oldest}:{given.Next}:{(given.Running > 0 ? given.Oldest : null)}"
+                : $"{log.Position}:{log.Position}:",
         ];
         return isWhole ? [.. row, $"{log.Timeline:x}", $"{log.System}", "200ms", log.MayBeHeldUp ? "t" : "f"] : row;
     }
