@@ -34,6 +34,12 @@ internal sealed record CheckAccess(
     /// <summary>The result of a login that the target has refused.</summary>
     internal CheckResult Refused(ErrorFields? error, string message) =>
         MayLackDatabase && error?.SqlState == SqlState.InvalidCatalogName
-            ? CheckResult.Pass("L7OK", message)
-            : CheckResult.Fail("L7STS", message);
+            ? CheckResult.Pass("L7OK", message) with
+            {
+                LacksDatabase = true,
+            }
+            : CheckResult.Fail("L7STS", message) with
+            {
+                SqlState = error?.SqlState,
+            };
 }

@@ -19,6 +19,15 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// </summary>
     internal bool IsLeaving { get; init; }
 
+    /// <summary>The code of the error with which the target has refused the login, if any.</summary>
+    internal string? SqlState { get; init; }
+
+    /// <summary>The target is up, but does not have the database (<see cref="CheckAccess.MayLackDatabase"/>).</summary>
+    internal bool LacksDatabase { get; init; }
+
+    /// <summary>The target has not answered, or is starting or stopping. No other login would get further.</summary>
+    internal bool IsAboutHost => !Passed && (Code != "L7STS" || SqlState == Wire.SqlState.CannotConnectNow);
+
     /// <summary>The duration of the check.</summary>
     internal TimeSpan Took { get; init; }
 

@@ -50,9 +50,8 @@ internal sealed class Member
     /// <summary>The result of the checks; null if the target is not checked and counts as up.</summary>
     internal HealthMachine? Machine { get; private set; }
 
-    internal CheckLoop? Checks { get; set; }
-
-    internal CheckLoop? AgentChecks { get; set; }
+    /// <summary>Null while neither the target nor an agent is asked.</summary>
+    internal CheckedMember? Checks { get; set; }
 
     /// <summary>The latest values from the agent; null if there were none.</summary>
     internal AgentReply? Agent { get; set; }

@@ -15,6 +15,9 @@ internal sealed record TargetServices(
 {
     internal TimeProvider Clock => Reactors[0].Clock;
 
+    /// <summary>The health checks, which other sets may share.</summary>
+    internal SharedChecks Checks { get; init; } = new();
+
     /// <summary>The watches for the lag of standbys; null for a frontend.</summary>
     internal LagWatches? Watches { get; init; }
 

@@ -10,7 +10,6 @@ internal sealed partial class TargetSet
     private static readonly TimeSpan s_longestLookup = TimeSpan.FromSeconds(2);
 
     private readonly TargetServices _services;
-    private readonly TargetChecks _checks;
     private Task? _resolving;
     private bool _hasNames;
     private long? _resolvedAt;
@@ -34,7 +33,7 @@ internal sealed partial class TargetSet
                 foreach (var member in known)
                 {
                     if (member.Configure(entry))
-                        TargetChecks.Stop(member);
+                        _services.Checks.Stop(member);
                 }
 
                 members.AddRange(known.Length > 0 ? known : [New(entry, FixedAddress(entry.Target))]);
@@ -53,6 +52,8 @@ internal sealed partial class TargetSet
 
     internal TargetServices Services => _services;
 
+    internal bool WantsRole => _attrs != SessionAttrs.Any;
+
     internal bool WantsPrimary => _attrs is SessionAttrs.Primary or SessionAttrs.ReadWrite;
 
     /// <summary>Starts the checks. Any thread; only once.</summary>
@@ -62,7 +63,7 @@ internal sealed partial class TargetSet
         {
             _isStarted = true;
             foreach (var member in _members)
-                _checks.Start(member);
+                _services.Checks.Start(this, member);
         }
 
         if (_hasNames && _entries.Any(entry => entry.Check.IsOn))
@@ -74,7 +75,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             IsStopped = true;
-            Array.ForEach(_members, TargetChecks.Stop);
+            Array.ForEach(_members, _services.Checks.Stop);
         }
 
         Lag.Stop();
@@ -136,11 +137,11 @@ internal sealed partial class TargetSet
                 // A host in maintenance does not count as a newer primary.
                 if (wanted == AdminState.Maint)
                 {
-                    TargetChecks.Stop(member);
+                    _services.Checks.Stop(member);
                     Known.Forget(member);
                 }
                 else
-                    _checks.Start(member);
+                    _services.Checks.Start(this, member);
             }
 
             See();
@@ -181,11 +182,11 @@ internal sealed partial class TargetSet
     private void Replace(List<Member> members)
     {
         foreach (var gone in _members.Except(members))
-            TargetChecks.Stop(gone);
+            _services.Checks.Stop(gone);
         if (_isStarted)
         {
             foreach (var member in members)
-                _checks.Start(member);
+                _services.Checks.Start(this, member);
         }
 
         if (_candidates.Length < members.Count)

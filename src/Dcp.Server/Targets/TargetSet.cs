@@ -36,7 +36,6 @@ internal sealed partial class TargetSet
     {
         Name = name;
         _services = services;
-        _checks = new TargetChecks(this, services);
         Lag = new LagMeasuring(this, services);
         Rate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);

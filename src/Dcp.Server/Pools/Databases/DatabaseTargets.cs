@@ -22,6 +22,7 @@ internal static class DatabaseTargets
         )
         {
             Changed = member => Changed(pools, database, member),
+            Checks = pools.Checks,
             Watches = pools.LagWatches,
             LagAccess = entry => LagAccessAsync(pools, database, entry),
             IsInUse = () => database.Clients.Taken > 0,
@@ -42,6 +43,7 @@ internal static class DatabaseTargets
         };
         TargetSet set = new(database.Name, services, database.Config.LoadBalanceHosts, EntriesOf(database));
         set.PlaceAt(database.Config.Locality);
+        set.Want(database.Config.SessionAttrs);
         set.Start();
         return set;
     }
@@ -123,10 +125,7 @@ internal static class DatabaseTargets
             member.EndPoint!,
             member.Entry.Target,
             question,
-            AccessOf(pools, database, member.Entry) with
-            {
-                AskRole = false,
-            }
+            AccessOf(pools, database, member.Entry)
         );
 
     /// <summary>The login of a lag watch. It lasts, so it can use a password that expires, as a server does.</summary>
@@ -162,8 +161,7 @@ internal static class DatabaseTargets
             credentials,
             entry.Check.DbName ?? database.Config.DbName,
             tls.ForCheck(user, pools.Reactors[0].Clock.GetUtcNow()),
-            tls.Mode is not (SslMode.Allow or SslMode.Prefer),
-            AskRole: database.Config.SessionAttrs != SessionAttrs.Any
+            tls.Mode is not (SslMode.Allow or SslMode.Prefer)
         )
         {
             MayLackDatabase = database.Config.IsAuto,

@@ -33,6 +33,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
 
     internal Turns Turns { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
 
+    internal SharedChecks Checks { get; } = new();
+
     internal LagWatches LagWatches { get; } = new();
 
     internal LoginNotices Notices { get; } = new();
@@ -124,7 +126,6 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
             if (database.Targets is not { } targets)
             {
                 targets = DatabaseTargets.Create(this, database);
-                targets.Want(database.Config.SessionAttrs);
                 database.Targets = targets;
                 DatabaseTargets.FollowNodes(this, database);
             }
