@@ -38,16 +38,17 @@ internal sealed class PoolSteering(SizeBounds bounds)
     /// <summary>Measures the pool if it is time. One thread.</summary>
     internal void Look(Pool pool, SizeBounds wanted)
     {
-        (pool.Database.Signals ??= new DatabaseSignals(pool.Set, pool.Database)).Care();
+        var signals = pool.Database.Signals ??= new DatabaseSignals(pool.Set, pool.Database);
         var clock = pool.Reactors[0].Clock;
         var now = clock.GetTimestamp();
         var passed = clock.GetElapsedTime(_lookedAt, now);
         if (_lookedAt != 0 && passed < s_shortest)
             return;
-        Signal = pool.Database.Signals.Current;
+        Signal = signals.Current;
         Counters sum = new();
         foreach (var counters in pool.CountersByReactor)
             counters.AddTo(sum);
+        signals.Care(isUsed: sum.Transactions != _transactions || pool.HasWaiters);
         SizeSample sample = new(
             passed.TotalSeconds,
             sum.Transactions - _transactions,

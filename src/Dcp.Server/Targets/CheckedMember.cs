@@ -2,10 +2,12 @@ using Dcp.Server.Config;
 
 namespace Dcp.Server.Targets;
 
-/// <summary>A member's part in a <see cref="SharedCheck"/>. On the check's reactor, except for <see cref="Hurry"/>.</summary>
+/// <summary>
+/// A member's part in a <see cref="SharedCheck"/>. On the check's reactor, except for <see cref="Hurry"/>.
+/// </summary>
 internal sealed class CheckedMember(SharedCheck check, TargetSet set, Member member)
 {
-    /// <summary>The answer to the last check with the member's own database and password; null before the first.</summary>
+    /// <summary>The answer to the last check with the member's own login; null before the first.</summary>
     private Answer? _own;
 
     internal SharedCheck Check => check;

@@ -92,6 +92,9 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
         );
         cluster.Nodes[1].Metrics.RunnablePerCpu = 1;
         cluster.Nodes[2].Metrics.SlotsExhausted = TimeSpan.FromDays(1);
+
+        // The nodes are only asked while the pool is in use.
+        (await Tool.PsqlAsync(pooler.Conninfo("app", Users.Admin), "select 1")).EnsureSuccess();
         await pooler.UntilAsync("SHOW POOL_SIZES", text => text.Contains("slots exhausted", StringComparison.Ordinal));
     }
 }

@@ -25,7 +25,7 @@ public sealed class FreshReadsTests
         world.AssertClean();
     }
 
-    /// <summary>Transaction 100 stays open and writes. Transaction 101 has committed, and is on the disk or not.</summary>
+    /// <summary>Transaction 100 stays open and writes. The standby has the commit of 101, or lacks it.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -200,7 +200,7 @@ public sealed class KnownEffectsTests
         var client = world.Login();
         client.Ask("echo other");
         world.AdvanceSeconds(10);
-        world.Database.Unanswered = "txid_snapshot_xmin";
+        world.Database.Unanswered = "txid_current_snapshot";
         client.Ask("echo other");
         world.Database.Backends[0].Kill(null);
         world.Database.Unanswered = null;
@@ -209,6 +209,37 @@ public sealed class KnownEffectsTests
         Assert.Equal("other", client.Ask("echo other").Row);
         Assert.Equal(0, world.Log.Count("could not read the system catalogs"));
         Assert.Equal((0, 2), (Cleanings(world), world.Database.LoginCount));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_reading_that_fails_repeatedly_is_logged_once_and_tried_less_often()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Ask("echo other");
+        world.Database.Unanswered = "txid_current_snapshot";
+        var failures = 0;
+        for (var seconds = 0; seconds < 300; seconds += 5)
+        {
+            world.AdvanceSeconds(5);
+            Assert.Equal("other", client.Ask("echo other").Row);
+            if (!world.Database.Queries[^1].Contains("txid_current_snapshot", StringComparison.Ordinal))
+                continue;
+            failures++;
+            world.Database.Backends[0].Kill(null);
+        }
+
+        // Without the backoff, there would be one in ten seconds.
+        Assert.InRange(failures, 8, 11);
+        Assert.Equal(1, world.Log.Count("could not read the system catalogs"));
+        world.Database.Unanswered = null;
+        world.AdvanceSeconds(64);
+        client.Ask("echo other");
+        var before = Cleanings(world);
+        client.Ask("echo other");
+        Assert.True(before > 0);
+        Assert.Equal(before, Cleanings(world));
         world.AssertClean();
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Sql;
@@ -33,16 +32,35 @@ internal sealed class CatalogueReader
     private string? _origin;
     private Catalogue? _last;
 
+    /// <summary>Null unless the rows are known to be those of one state of the catalogue.</summary>
+    private CatalogueVersion? _version;
+
+    /// <summary>The number of readings in a row that have failed.</summary>
+    private int _failures;
+
     /// <summary>The hash of the last answer with all rows; null while only changes are read.</summary>
     private UInt128? _whole;
 
     /// <summary>The least pause between two routine readings, as a multiple of the time that one takes.</summary>
     internal int Pause => _whole is null ? 1 : 20;
 
-    /// <summary>Reads what has changed. Null if the server was lost, or if the reading is put off.</summary>
+    /// <summary>The least pause after failed readings: none after the first, then 1 s, doubling up to 64 s.</summary>
+    internal TimeSpan Backoff => _failures < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failures - 2, 6));
+
+    /// <summary>The last result, if the database confirms it. That is much cheaper than a reading.</summary>
+    internal async Task<Catalogue?> TryConfirmAsync(ServerConnection server, Declarations declarations) =>
+        _version is not null && _last?.Declarations == declarations && await _version.IsCurrentAsync(server)
+            ? Keep(_last)
+            : null;
+
+    /// <summary>Reads what has changed. Null after a failure that is retried, or if the reading is put off.</summary>
     /// <param name="isFirst">A client waits for the server.</param>
     internal async Task<Catalogue?> ReadAsync(ServerConnection server, Declarations declarations, bool isFirst)
     {
+        _version = null;
+        if (!server.IsUsable)
+            return Refused(server, server.Loss, declarations);
+
         if (server.IsCockroach || _whole is not null)
             return await ReadWholeAsync(server, declarations, isFirst);
 
@@ -51,10 +69,10 @@ internal sealed class CatalogueReader
         if (news.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
             return await ReadWholeAsync(server, declarations, isFirst);
 
-        if (news.Error is not null || news.Rows is not [[_, { } oldest, var origin, var version], .. var counts])
+        if (news is not { Error: null, Rows: [[_, { } oldest, var origin, var version, var snapshot], .. var counts] })
             return Refused(server, news.Error, declarations);
 
-        var now = long.Parse(oldest, CultureInfo.InvariantCulture);
+        var now = SchemaQuestion.Number(oldest);
         if (now < _since && server.Pool.Database.Main is not null)
             return _last is null ? null : Keep(_last);
 
@@ -78,6 +96,12 @@ internal sealed class CatalogueReader
             return Refused(server, error, declarations);
 
         (_since, _origin) = (now, origin ?? _origin);
+        if (Array.TrueForAll(parts, one => _rows.CountOf(one.Part.Kind) <= one.All))
+        {
+            var checksum = counts.Sum(row => SchemaQuestion.Number(row[^1]));
+            _version = new CatalogueVersion(server.WelcomeValue("server_version"), snapshot, checksum);
+        }
+
         if (!hasChanged && !isOther && _last is { Graph: not null } && _last.Declarations == declarations)
             return Keep(_last);
 
@@ -92,6 +116,23 @@ internal sealed class CatalogueReader
     {
         var end = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
         return int.TryParse(end < 0 ? text : text.AsSpan(0, end), out var version) ? version : 0;
+    }
+
+    /// <summary>Runs a query about the catalogue, and leaves no transaction open.</summary>
+    internal static async Task<ServerAnswer> AskAsync(ServerConnection server, string sql)
+    {
+        // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
+        var encoding = server.WelcomeValue("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
+        sql = server.IsCockroach ? sql : $"SET LOCAL client_encoding='{encoding}';{sql}";
+        var answer = await ServerQuery.AskAsync(
+            server,
+            server.InRecovery == true ? TargetRole.ForStandby(sql) : sql,
+            limit: server.HasServed ? TimeSpan.Zero : null
+        );
+        if (server is { IsQuiet: true, Replies.Status: not TransactionStatus.Idle })
+            await ServerQuery.RunAsync(server, answer.Error is null ? "COMMIT" : "ROLLBACK");
+
+        return answer;
     }
 
     private static bool HasSqlBodies(ServerConnection server) =>
@@ -123,18 +164,6 @@ internal sealed class CatalogueReader
             )
         );
 
-    private static Task<ServerAnswer> AskAsync(ServerConnection server, string sql)
-    {
-        // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
-        var encoding = server.WelcomeValue("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
-        sql = server.IsCockroach ? sql : $"SET LOCAL client_encoding='{encoding}';{sql}";
-        return ServerQuery.AskAsync(
-            server,
-            server.InRecovery == true ? TargetRole.ForStandby(sql) : sql,
-            limit: server.HasServed ? TimeSpan.Zero : null
-        );
-    }
-
     private static Task<T> ComputeAsync<T>(int rows, Func<T> work) =>
         rows <= Few ? Task.FromResult(work()) : Task.Run(work);
 
@@ -148,8 +177,8 @@ internal sealed class CatalogueReader
         SchemaQuestion.Part part,
         List<string?[]> counts
     ) =>
-        counts.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, { } all, { } changed]
-            ? (part, int.Parse(all, CultureInfo.InvariantCulture), int.Parse(changed, CultureInfo.InvariantCulture))
+        counts.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
+            ? (part, (int)SchemaQuestion.Number(all), (int)SchemaQuestion.Number(changed))
             : (part, 0, 0);
 
     /// <summary>Fetches all rows, and connects them if they differ from the last ones.</summary>
@@ -234,11 +263,18 @@ internal sealed class CatalogueReader
         _rows.CountOf(part.Kind) - all > (changed > 0 && all > Few ? Few : 0);
 
     /// <summary>
-    /// If the catalogue may not be read, any name may have any effect. A lost server or a conflict says nothing.
+    /// If the catalogue cannot be read, any name may have any effect. A lost server, a timeout or a conflict may be
+    /// chance, and is retried once. A lock is retried for seven seconds.
     /// </summary>
     private Catalogue? Refused(ServerConnection server, ErrorFields? error, Declarations declarations)
     {
-        if (!server.IsUsable || error?.SqlState is SqlState.QueryCanceled or SqlState.SerializationFailure)
+        var retries = error?.SqlState switch
+        {
+            SqlState.LockNotAvailable => 4,
+            SqlState.QueryCanceled or SqlState.SerializationFailure => 1,
+            _ => server.IsUsable ? 0 : 1,
+        };
+        if (++_failures <= retries)
             return null;
 
         if (_last is null or { Graph: not null })
@@ -251,7 +287,13 @@ internal sealed class CatalogueReader
     {
         var isNew = read != _last;
         _last = read;
-        return read with { IsNew = isNew };
+        if (read.Graph is not null)
+            _failures = 0;
+
+        return read with
+        {
+            IsNew = isNew,
+        };
     }
 }
 

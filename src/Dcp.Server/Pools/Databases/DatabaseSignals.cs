@@ -8,13 +8,16 @@ using Dcp.Server.Targets.Checks;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Asks the hosts of a database for their load, on connections of its own, while one of its pools steers its size
-/// (auto_pool_signals). The most loaded host counts, because it delays queries whatever their source. On the first
-/// reactor, except for <see cref="Current"/>.
+/// Asks the hosts of a database for their load, on connections of its own, while one of its pools is in use and steers
+/// its size (auto_pool_signals). The most loaded host counts, because it delays queries whatever their source. On the
+/// first reactor, except for <see cref="Current"/>.
 /// </summary>
 internal sealed class DatabaseSignals(PoolSet pools, Database database)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Time after the last use for which the hosts are still asked. Then a serverless one can sleep.</summary>
+    private static readonly TimeSpan s_awake = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(4);
 
@@ -23,17 +26,21 @@ internal sealed class DatabaseSignals(PoolSet pools, Database database)
         (CheckMethod Method, CockroachLoad Cockroach, PostgresLoad Postgres, long At)
     > _hosts = new();
     private long? _askedAt;
+    private long? _usedAt;
     private bool _isAsking;
 
     /// <summary>The last answer. Any thread.</summary>
     internal DatabaseSignal Current { get; private set; } = DatabaseSignal.None;
 
     /// <summary>Asks if it is time. Called a few times a second.</summary>
-    internal void Care()
+    /// <param name="isUsed">The calling pool has been used since its last call.</param>
+    internal void Care(bool isUsed)
     {
         var reactor = pools.Reactors[0];
         var method = Effective.Signals(database.Config);
-        if (method.Kind == CheckKind.None)
+        if (isUsed)
+            _usedAt = reactor.Now;
+        if (method.Kind == CheckKind.None || _usedAt is not { } used || reactor.Elapsed(used, reactor.Now) > s_awake)
         {
             Current = DatabaseSignal.None;
             return;

@@ -160,20 +160,23 @@ internal sealed class KnownEffects
         var isDone = false;
         try
         {
-            isDone = await ReadAsync(server, isFirst);
-            return server.IsUsable;
+            (isDone, var isSurprise) = await ReadAsync(server, isFirst);
+
+            // In a quiet database the change may be hours old, and the last client may have met it on this server.
+            return server.IsUsable && (!isSurprise || await Cleaning.RunAsync(server, keepsSequences: true) is null);
         }
         finally
         {
             var now = reactor.Clock.GetTimestamp();
             var pause = (now - began) * (isDone ? _reader.Pause : 1);
-            var usual = Math.Max(began + reactor.ToTicks(s_between), now + pause);
+            var retry = now + reactor.ToTicks(_reader.Backoff);
+            var usual = Math.Max(Math.Max(began + reactor.ToTicks(s_between), now + pause), retry);
 
             // A server that was lost may have taken any time.
             var soonest =
                 !server.IsUsable ? usual
-                : isDone ? now + ((now - began) * LongestShare)
-                : now;
+                : isDone ? Math.Max(now + ((now - began) * LongestShare), retry)
+                : retry;
             Volatile.Write(ref _soonest, Math.Min(soonest, usual));
             _isStale |= !isDone && server.IsUsable;
             Volatile.Write(ref _lookAt, _isStale ? _soonest : usual);
@@ -190,35 +193,48 @@ internal sealed class KnownEffects
             entry.Reads.Mode != ReadsMode.Off
         );
 
-    /// <summary>False if the reading was put off, or its server lost.</summary>
-    private async Task<bool> ReadAsync(ServerConnection server, bool isFirst)
+    /// <returns>
+    /// Not done if the reading was put off, or should be tried again. A surprise is a change that no client has made.
+    /// </returns>
+    private async Task<(bool IsDone, bool IsSurprise)> ReadAsync(ServerConnection server, bool isFirst)
     {
         var database = server.Pool.Database.Main ?? server.Pool.Database;
         var declarations = DeclarationsOf(database.Config);
         var isOnPrimary = server.Pool.Database.Main is null;
         long number;
         HashSet<ulong> missed;
+        bool isRoutine;
         lock (_gate)
         {
             (number, missed, _missed) = (++_readings, _missed, []);
-            _isStale = false;
+            (isRoutine, _isStale) = (!_isStale, false);
         }
 
         var reads = declarations.RoutesReads ? StandbyReads.Of(database, server.Pool.Set) : null;
         if (reads is not null && server.IsCockroach)
             await reads.LearnAsync(server);
 
-        if (await _reader.ReadAsync(server, declarations, isFirst) is not { } read)
-            return false;
+        var read = isRoutine ? await _reader.TryConfirmAsync(server, declarations) : null;
+        read ??= await _reader.ReadAsync(server, declarations, isFirst);
+        if (read is null)
+            return (false, false);
 
         if (read.IsNew)
             reads?.Refused.Clear();
 
+        Apply(read, number, missed, isOnPrimary);
+        return (true, isRoutine && read.IsNew);
+    }
+
+    /// <param name="number">The number of the reading.</param>
+    /// <param name="missed">The unknown names that clients had called before it.</param>
+    private void Apply(Catalogue read, long number, HashSet<ulong> missed, bool isOnPrimary)
+    {
         lock (_gate)
         {
             var done = isOnPrimary ? _pending.RemoveAll(changes => changes.DoneAfter < number) : 0;
             if (!read.IsNew && done == 0 && missed.Count == 0)
-                return true;
+                return;
 
             _absent = [.. _absent.Count < MostAbsent ? _absent : [], .. isOnPrimary ? missed : []];
             _calm.Clear();
@@ -228,7 +244,6 @@ internal sealed class KnownEffects
 
             _names = names;
             _knowsSettings = true;
-            return true;
         }
     }
 

@@ -7,12 +7,16 @@ namespace Dcp.Server.Pools;
 /// Makes room for DROP DATABASE, CREATE DATABASE ... TEMPLATE and ALTER DATABASE ... RENAME, which need a database
 /// without other sessions. PostgreSQL waits five seconds for them to end, and holds a lock on the database meanwhile.
 /// While a database has free servers and no client, dcp asks its host for such locks, so it does not matter how the
-/// command was sent. Only on the first reactor.
+/// command was sent. It stops soon after clients have last used the host, so that a serverless database can sleep. Only
+/// on the first reactor.
 /// </summary>
 internal sealed class WantedDatabases(PoolSet pools)
 {
     /// <summary>Well below PostgreSQL's five seconds.</summary>
     private static readonly TimeSpan s_between = TimeSpan.FromSeconds(2);
+
+    /// <summary>Time after the last use of a host for which it is still asked.</summary>
+    private static readonly TimeSpan s_awake = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_longestAnswer = TimeSpan.FromSeconds(1);
 
@@ -27,6 +31,7 @@ internal sealed class WantedDatabases(PoolSet pools)
         """;
 
     private readonly Reactor _reactor = pools.Reactors[0];
+    private Dictionary<string, HostUse> _uses = [];
     private long _askedAt;
     private bool _isAsking;
 
@@ -37,15 +42,31 @@ internal sealed class WantedDatabases(PoolSet pools)
         if (_isAsking || _reactor.Elapsed(_askedAt, now) < s_between)
             return;
         _askedAt = now;
-        var unused = pools
-            .All.Where(IsFree)
-            .GroupBy(pool => pool.Database)
-            .Where(database => HasNoClient(database.Key))
-            .SelectMany(database => database)
-            .GroupBy(pool => string.Join(',', pool.Database.Config.Targets))
+        var hosts = pools.All.ToLookup(pool => string.Join(',', pool.Database.Config.Targets));
+        _uses = hosts.ToDictionary(host => host.Key, host => UseOf(host, now));
+        var unused = hosts
+            .Where(host => _reactor.Elapsed(_uses[host.Key].Since, now) < s_awake)
+            .Select(host =>
+                host.Where(IsFree)
+                    .GroupBy(pool => pool.Database)
+                    .Where(database => HasNoClient(database.Key))
+                    .SelectMany(database => database)
+                    .ToArray()
+            )
+            .Where(free => free.Length > 0)
             .ToArray();
         if (unused.Length > 0)
             _ = pools.Log.WatchAsync(AskAsync(unused), "databases to be dropped");
+    }
+
+    private HostUse UseOf(IGrouping<string, Pool> host, long now)
+    {
+        HostUse use = new(
+            host.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ClientLogins + counters.Queries)),
+            host.Sum(pool => pool.Clients),
+            now
+        );
+        return _uses.TryGetValue(host.Key, out var before) && before with { Since = now } == use ? before : use;
     }
 
     private bool IsFree(Pool pool) =>
@@ -55,14 +76,14 @@ internal sealed class WantedDatabases(PoolSet pools)
 
     private static bool HasNoClient(Database database) => database.Pools.All.All(pool => pool.Clients == 0);
 
-    private async Task AskAsync(IGrouping<string, Pool>[] hosts)
+    private async Task AskAsync(Pool[][] hosts)
     {
         _isAsking = true;
         try
         {
             foreach (var host in hosts)
             {
-                var wanted = await AskAsync(host.First());
+                var wanted = await AskAsync(host[0]);
                 foreach (
                     var pool in host.Where(pool =>
                         wanted.Contains(pool.Database.Config.DbName) && IsFree(pool) && HasNoClient(pool.Database)
@@ -123,4 +144,7 @@ internal sealed class WantedDatabases(PoolSet pools)
 
         return waiter.Server;
     }
+
+    /// <summary>Figures that change when clients come, query or leave, and the time of their last change.</summary>
+    private readonly record struct HostUse(long Requests, int Clients, long Since);
 }

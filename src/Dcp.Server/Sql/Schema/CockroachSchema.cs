@@ -10,7 +10,10 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal sealed partial class CockroachSchema
 {
-    private const string Begin = "SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
+    /// <summary>
+    /// CockroachDB ignores SET LOCAL outside a transaction block, even among several statements. The caller ends it.
+    /// </summary>
+    private const string Begin = "BEGIN;SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
 
     /// <summary>The schemas of users. Up to 22.2, some built-in functions have none.</summary>
     private const string Schemas =

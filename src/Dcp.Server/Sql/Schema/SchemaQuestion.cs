@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Dcp.Server.Sql;
 
 /// <summary>
@@ -9,11 +11,27 @@ internal static class SchemaQuestion
     /// <summary>Objects with smaller ids are PostgreSQL's own.</summary>
     private const string Own = "16384";
 
-    /// <summary>Makes a query independent of the settings that the server's last client has left.</summary>
-    private const string Begin =
-        "SET LOCAL statement_timeout=0;"
+    /// <summary>
+    /// Makes a query independent of the settings that the server's last client has left. Clients need the server, so
+    /// it does not wait for a catalogue table that VACUUM FULL or REINDEX has locked.
+    /// </summary>
+    internal const string Begin =
+        "SET LOCAL statement_timeout=0;SET LOCAL lock_timeout=50;"
         + "SET LOCAL search_path=pg_catalog;SET LOCAL jit=off;"
         + "SET LOCAL max_parallel_workers_per_gather=0;";
+
+    /// <summary>
+    /// A text that stays the same only while no transaction that has written ends on the host. Null on a standby, whose
+    /// snapshots do not list their running transactions. It needs no <see cref="Begin"/>.
+    /// </summary>
+    internal const string Snapshot = $"SELECT {SnapshotColumn}";
+
+    private const string SnapshotColumn =
+        "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.concat_ws(' ',pg_catalog.txid_current_snapshot(),"
+        + "pg_catalog.date_part('epoch',pg_catalog.pg_postmaster_start_time()),pg_catalog.current_database()) END";
+
+    /// <summary>Each insert, update and delete changes this sum, whatever the order of the rows.</summary>
+    private const string SumOfRows = "sum(hashtext(xmin::text))";
 
     /// <summary>
     /// The custom settings that functions seem to change, for the time until a reading tells exactly.
@@ -89,7 +107,7 @@ internal static class SchemaQuestion
         new(
             'x',
             "pg_index",
-            "(indexprs IS NOT NULL OR indpred IS NOT NULL)",
+            $"(indexprs IS NOT NULL OR indpred IS NOT NULL) AND indexrelid>={Own}",
             $"indrelid,'w',{Uses("concat(indexprs,indpred)")}",
             "indexrelid"
         ),
@@ -103,7 +121,12 @@ internal static class SchemaQuestion
         ),
         new('o', "pg_operator", $"oid>={Own}", "0,'o',oprcode::oid"),
         new('k', "pg_cast", $"oid>={Own}", "0,'o',castfunc"),
-        new('y', "pg_type", $"typtype='d' AND typdefaultbin IS NOT NULL", $"0,'e',{Uses("typdefaultbin")}"),
+        new(
+            'y',
+            "pg_type",
+            $"typtype='d' AND typdefaultbin IS NOT NULL AND oid>={Own}",
+            $"0,'e',{Uses("typdefaultbin")}"
+        ),
         new('e', "pg_event_trigger", "true", "0,'d',evtfoid"),
     ];
 
@@ -121,20 +144,34 @@ internal static class SchemaQuestion
         + ";SELECT 'b',string_agg(name||'='||context,' ') FROM pg_settings WHERE context='user' OR name ~ '[.]'";
 
     /// <summary>
-    /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, and the number of
-    /// PostgreSQL's own functions. Each part has a row with the numbers of all its rows and of the changed ones.
+    /// Asks for the <see cref="Snapshot"/>, and for the sum of the checksums that <see cref="News"/> has for each part.
+    /// It has to follow <see cref="Begin"/>.
+    /// </summary>
+    internal static string Checksum { get; } =
+        $"SELECT {SnapshotColumn},{SumOfRows} FROM ("
+        + string.Join(" UNION ALL ", from part in Parts select $"SELECT xmin FROM {part.Table} WHERE {part.Filter}")
+        + ") x";
+
+    /// <summary>
+    /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, the number of
+    /// PostgreSQL's own functions, and the <see cref="Snapshot"/>. Each part has a row with the numbers of all its rows
+    /// and of the changed ones, and with their checksum.
     /// </summary>
     /// <param name="since">The oldest transaction whose changes may be unknown; null if all are.</param>
     internal static string News(long? since) =>
         $"{Begin}SELECT 'n',txid_snapshot_xmin(txid_current_snapshot()),CASE WHEN NOT pg_is_in_recovery() "
         + "THEN concat(extract(epoch FROM pg_postmaster_start_time()),' ',"
         + "(SELECT oid FROM pg_database WHERE datname=current_database())) END,"
-        + $"(SELECT count(*) FROM pg_proc WHERE oid<{Own});"
+        + $"(SELECT count(*) FROM pg_proc WHERE oid<{Own}),{SnapshotColumn};"
         + string.Join(
             " UNION ALL ",
             from part in Parts
-            select $"SELECT '{part.Kind}',count(*),count(*) FILTER (WHERE {IsNew(since)}) FROM {part.Table} WHERE {part.Filter}"
+            select $"SELECT '{part.Kind}',count(*),count(*) FILTER (WHERE {IsNew(since)}),{SumOfRows} "
+                + $"FROM {part.Table} WHERE {part.Filter}"
         );
+
+    /// <summary>Parses a count or a sum. The sum of no rows is NULL.</summary>
+    internal static long Number(string? cell) => cell is null ? 0 : long.Parse(cell, CultureInfo.InvariantCulture);
 
     /// <summary>Asks for the changed rows of these parts.</summary>
     /// <param name="since">Null asks for all rows, and then the query does not use xmin.</param>

@@ -19,7 +19,7 @@ internal sealed partial class LagWatch
     /// <summary>A standby that lacks a mark is asked again after this part of the mark's age.</summary>
     private const int Backoff = 4;
 
-    /// <summary>Age of a mark before it gets a probe. On a busy primary, the next commit makes that unnecessary.</summary>
+    /// <summary>Age of a mark before it gets a probe. On a busy primary, the next commit comes first.</summary>
     private static readonly TimeSpan s_probeDelay = TimeSpan.FromMilliseconds(2);
 
     private readonly Reactor _reactor;

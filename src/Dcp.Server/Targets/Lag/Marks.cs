@@ -127,7 +127,7 @@ internal sealed class Marks
         }
     }
 
-    /// <summary>The probe that this standby could pass now; null if there is none, or it would prove nothing new.</summary>
+    /// <summary>The probe that this standby could pass now; null if there is none that proves anything new.</summary>
     internal CommitProbe? ProbeFor(in LogPosition standby, CommitProbe? passed) =>
         Probe is { Commits: not null } probe
         && IsComparable(standby)

@@ -41,11 +41,31 @@ internal sealed class ScriptedSchema
     /// <summary>The number of queries for the rows of functions.</summary>
     internal int Readings { get; private set; }
 
+    /// <summary>The number of transactions that have written something else than the catalog.</summary>
+    internal int Writes { get; set; }
+
+    private string Snapshot => $"{_version + Writes}";
+
     /// <summary>The rows that answer one of <see cref="SchemaQuestion"/>; null for other texts.</summary>
     internal IEnumerable<string?[]>? Answer(string sql)
     {
+        if (sql == SchemaQuestion.Snapshot)
+            return
+            [
+                [Snapshot],
+            ];
+
         if (!sql.Contains("SET LOCAL search_path=pg_catalog", StringComparison.Ordinal))
             return null;
+
+        if (
+            sql.Contains(";EXECUTE ", StringComparison.Ordinal)
+            || sql.EndsWith(SchemaQuestion.Checksum, StringComparison.Ordinal)
+        )
+            return
+            [
+                [Snapshot, $"{_version}"],
+            ];
 
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
@@ -53,8 +73,8 @@ internal sealed class ScriptedSchema
             var changed = sql.EndsWith(SchemaQuestion.News(_version), StringComparison.Ordinal) ? 0 : ids.Length;
             return
             [
-                ["n", $"{_version}", "scripted", "0"],
-                ["f", $"{ids.Length}", $"{changed}"],
+                ["n", $"{_version}", "scripted", "0", Snapshot],
+                ["f", $"{ids.Length}", $"{changed}", $"{_version}"],
             ];
         }
 

@@ -1,0 +1,91 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>Reading the catalog of a real database that is rarely used.</summary>
+public sealed class QuietDatabaseTests(PostgresFixture postgres)
+{
+    private const string Leaking = "language sql as $$select length(set_config('app.tenant', 'acme', false))$$";
+
+    private const string Schema = $"""
+        create function f() returns int language sql as 'select 1';
+        create function leak() returns int {Leaking};
+        create table t (a int default 1, b int);
+        create view v as select 1 a;
+        """;
+
+    /// <summary>The cases share one test, because each waits for the next reading.</summary>
+    [Fact]
+    public async Task The_checksum_notices_outside_changes_and_spares_an_unchanged_catalog()
+    {
+        await using var pooler = await DcpProcess.StartAsync(Config());
+        await Task.WhenAll(
+            NoticesAsync(pooler, $"create or replace function f() returns int {Leaking}", "select f()"),
+            NoticesAsync(pooler, "alter table t alter a set default leak()", "insert into t (b) values (1)"),
+            NoticesAsync(pooler, "create or replace view v as select leak() a", "select a from v"),
+            SparesAsync(pooler)
+        );
+    }
+
+    [Fact]
+    public async Task A_locked_catalog_table_does_not_keep_a_server_from_clients()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync("begin; lock pg_policy");
+        await using var pooler = await DcpProcess.StartAsync(Config());
+        await using var client = await pooler.ConnectAsync(database);
+
+        for (var i = 0; i < 5; i++)
+            Assert.Equal("1", await client.ScalarAsync("select 1"));
+    }
+
+    private PoolerConfig Config() =>
+        PoolerConfig.For(postgres.Server, ("pool_mode", "transaction"), ("default_pool_size", 1));
+
+    /// <summary>Repeats the statement until its setting stays with its client.</summary>
+    private async Task NoticesAsync(PoolerProcess pooler, string change, string statement)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync(Schema);
+        await using var client = await pooler.ConnectAsync(database, Users.Admin);
+        await using var other = await pooler.ConnectAsync(database, Users.Admin);
+        await client.ExecuteAsync("select 1");
+        await direct.ExecuteAsync(change);
+        const string tenant = "select current_setting('app.tenant', true)";
+        await UntilAsync(async () =>
+        {
+            await client.ExecuteAsync(statement);
+            return await other.ScalarAsync(tenant) != "acme" && await client.ScalarAsync(tenant) == "acme";
+        });
+    }
+
+    /// <summary>dcp prepares the checksum query only after its result has confirmed the catalog.</summary>
+    private async Task SparesAsync(PoolerProcess pooler)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync(Schema);
+        await using var client = await pooler.ConnectAsync(database, Users.Admin);
+        await UntilAsync(async () =>
+        {
+            await client.ExecuteAsync("insert into t values (1)");
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+            var confirmed = await direct.ScalarAsync(
+                "select count(*) from pg_stat_activity where datname = current_database() "
+                    + "and state = 'idle' and query ~ '^SELECT CASE.*SELECT xmin|EXECUTE \"PGBOUNCER_catalog'"
+            );
+            return confirmed == "1";
+        });
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (var attempts = 0; !await condition(); attempts++)
+        {
+            Assert.True(attempts < 200, "the catalog was not read");
+            await Task.Delay(200, TestContext.Current.CancellationToken);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>The queries that dcp adds for a database that is rarely used, or not at all.</summary>
+public sealed class QuietDatabaseTests
+{
+    private const string Settings = "default_pool_size = 1\nserver_audit_delay = 3600";
+
+    [Fact]
+    public async Task While_nothing_is_written_the_catalog_is_not_scanned()
+    {
+        await using var world = World.Start(Settings);
+        var client = Use(world);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(100, "EXECUTE \"PGBOUNCER_catalog\"")]
+    [InlineData(0, "FROM pg_event_trigger WHERE true) x")]
+    public async Task While_the_host_is_written_to_one_checksum_confirms_the_catalog(int maxPrepared, string end)
+    {
+        await using var world = World.Start($"{Settings}\nmax_prepared_statements = {maxPrepared}");
+        var client = Use(world);
+        for (var i = 0; i < 3; i++)
+        {
+            world.Database.Schema.Writes++;
+            var added = AddedToNextQuery(world, client);
+            if (i > 0)
+                Assert.EndsWith(end, Assert.Single(added), StringComparison.Ordinal);
+        }
+
+        AddedToNextQuery(world, client);
+        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_server_on_which_an_outside_change_is_found_is_reset()
+    {
+        await using var world = World.Start(Settings);
+        var client = Use(world);
+        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
+
+        Assert.Contains("RESET ALL", AddedToNextQuery(world, client)[^1], StringComparison.Ordinal);
+        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("user=alice min_pool_size=2")]
+    [InlineData("user=alice pool_size=auto auto_pool_signals=query")]
+    public async Task Soon_after_the_last_use_nothing_is_sent(string entry)
+    {
+        await using var world = World.Start(
+            new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}\nother = host=10.0.0.1" }
+        );
+        var staying = world.Login(database: "other");
+        for (var i = 0; i < 2; i++)
+        {
+            world.Database.Queries.Clear();
+            staying.Ask("echo x");
+            Use(world).Leave();
+            world.AdvanceSeconds(13);
+            Assert.Contains(world.Database.Queries, sql => sql.Contains("pg_database d", StringComparison.Ordinal));
+
+            var logins = world.Database.LoginCount;
+            world.Database.Queries.Clear();
+            world.AdvanceSeconds(60);
+            Assert.Empty(world.Database.Queries);
+            Assert.Equal(logins, world.Database.LoginCount);
+        }
+
+        world.Reload(new WorldOptions());
+        world.AssertClean();
+    }
+
+    private static SimClient Use(World world)
+    {
+        var client = world.Login();
+        client.Ask("echo x");
+        return client;
+    }
+
+    private static string[] AddedToNextQuery(World world, SimClient client)
+    {
+        world.AdvanceSeconds(10);
+        world.Database.Queries.Clear();
+        client.Ask("echo x");
+        return [.. world.Database.Queries.Where(sql => sql != "echo x")];
+    }
+}
