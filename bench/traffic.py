@@ -141,15 +141,19 @@ class Application:
         if await self.process.wait() != -signal.SIGKILL:
             fail(f"{self.load.driver} exited unexpectedly")
 
+    def send(self, request):
+        """Returns the future of the request's outcome."""
+        number = next(self.numbers)
+        steps = request.replace("{n}", str(number % self.load.variants)).replace(" | ", "\t")
+        self.waiting[number] = asyncio.get_running_loop().create_future()
+        self.process.stdin.write(f"{number}\t{steps}\n".encode())
+        return self.waiting[number]
+
     async def request(self):
         """Returns the outcome of the last attempt."""
         for _ in range(self.load.attempts):
-            number = next(self.numbers)
-            steps = self.load.request.replace("{n}", str(number % self.load.variants)).replace(" | ", "\t")
-            self.waiting[number] = asyncio.get_running_loop().create_future()
-            self.process.stdin.write(f"{number}\t{steps}\n".encode())
             try:
-                outcome = await asyncio.wait_for(self.waiting[number], self.load.timeout)
+                outcome = await asyncio.wait_for(self.send(self.load.request), self.load.timeout)
             except TimeoutError:
                 outcome = "too late"
             if outcome == "ok":
@@ -185,6 +189,8 @@ class Run:
         try:
             await asyncio.gather(*(each.start(self.database.port if each.load.direct else port) for each in self.applications))
             readers = [asyncio.create_task(each.read()) for each in self.applications]
+            # A cold JVM needs seconds for its first connection on a busy machine.
+            await asyncio.gather(*(each.send("select 1") for each in self.applications if each.load.start == 0))
             self.began = asyncio.get_running_loop().time()
             await asyncio.gather(self.restart(), self.measure(), *map(self.drive, self.applications))
         finally:
