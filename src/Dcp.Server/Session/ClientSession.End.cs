@@ -46,13 +46,14 @@ internal sealed partial class ClientSession
     /// <summary>Ends the session because its activity takes too long.</summary>
     internal void TimeOver(StopRequest stop)
     {
-        if (State == ClientState.Waiting)
+        if (State == ClientState.Waiting && !stop.IsExplained)
+        {
             stop = QueueLimit.Explain(this, stop);
-        Stop(
-            State == ClientState.Waiting && Pool?.Database is { Outage.Hosts: { } hosts } database
-                ? stop.Because(Outage.Error(database.Name, hosts).Message)
-                : stop
-        );
+            if (Pool?.Database is { Outage.Hosts: { } hosts } database)
+                stop = stop.Because(Outage.Error(database.Name, hosts).Message);
+        }
+
+        Stop(stop);
     }
 
     /// <summary>

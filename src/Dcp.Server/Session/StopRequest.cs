@@ -1,3 +1,4 @@
+using Dcp.Server.Pools;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -43,6 +44,11 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
 
     /// <summary>The client's server is to be closed, and the client cannot continue without it.</summary>
     internal static StopRequest Closing(string reason) => Fatal(SqlState.AdminShutdown, reason);
+
+    /// <summary>The error is the cause itself, and needs no detail.</summary>
+    internal bool IsExplained { get; private init; }
+
+    internal static StopRequest Of(PoolError cause) => Fatal(cause.SqlState, cause.Message) with { IsExplained = true };
 
     /// <summary>Adds the cause as a detail for people.</summary>
     internal StopRequest Because(string cause) =>

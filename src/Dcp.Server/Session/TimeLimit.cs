@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Session;
 
@@ -43,6 +44,8 @@ internal static class TimeLimit
             case Activity.Queue:
                 if (session.Waiter.InLogin && IsOver(host.ClientLoginTimeout, session.ConnectedAt))
                     return StopRequest.LoginTimeout;
+                if (session.Waiter.InLogin && ErrorForPsql(session) is { } error)
+                    return StopRequest.Of(error);
                 var (limit, stop) = OfQueue(settings);
                 return IsOver(limit, since) ? stop : null;
             case Activity.Query:
@@ -67,4 +70,17 @@ internal static class TimeLimit
         && (settings.QueryWaitTimeout == TimeSpan.Zero || settings.QueryTimeout < settings.QueryWaitTimeout)
             ? (settings.QueryTimeout, StopRequest.QueryTimeoutInQueue)
             : (settings.QueryWaitTimeout, StopRequest.QueryWaitTimeout);
+
+    /// <summary>
+    /// Applications wait for a database that has not let dcp in yet, because it may be starting or full for a moment. A
+    /// person who tries a new configuration with psql needs the reason instead.
+    /// </summary>
+    private static PoolError? ErrorForPsql(ClientSession session)
+    {
+        if (session.Pool is not { } pool || !session.Identity.Requested.Contains(new("application_name", "psql")))
+            return null;
+        if (pool.Database.Outage.NeverReached is { } hosts)
+            return Outage.Error(pool.Database.Name, hosts);
+        return pool is { Welcome.Count: 0, LoginFailure: { IsTransient: true } failure } ? failure : null;
+    }
 }

@@ -237,7 +237,7 @@ public sealed class FailoverTests
         world.Database.Refusal = ErrorFields.Fatal(SqlState.TooManyConnections, "sorry, too many clients already");
         for (var i = 0; i < 3; i++)
         {
-            var client = world.Join();
+            var client = world.Join(parameters: ("application_name", "psql"));
             world.AdvanceSeconds(2);
             Assert.Equal("sorry, too many clients already", client.Fatal?.Message);
         }

@@ -10,15 +10,33 @@ public sealed class OutageTests
 {
     private const string Refused = "database \"app\" is not reachable: 10.0.0.1:5432: Connection refused";
 
+    private static readonly (string, string) s_psql = ("application_name", "psql");
+
     [Fact]
-    public async Task A_database_that_has_never_answered_is_reported_to_clients_at_once()
+    public async Task Applications_wait_for_a_database_that_starts_later_than_dcp()
+    {
+        await using var world = World.Start();
+        world.Database.Stop();
+        var client = world.Join();
+        world.AdvanceSeconds(50);
+        Assert.False(client.IsClosed || client.IsReady);
+
+        world.Database.Start();
+        world.AdvanceSeconds(1);
+        Assert.Equal("in", client.Ask("echo in").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_database_that_has_never_answered_is_reported_to_psql_at_once()
     {
         await using var world = World.Start();
         world.Database.Stop();
         for (var i = 0; i < 3; i++)
         {
-            var client = world.Join();
-            world.AdvanceSeconds(i);
+            var client = world.Join(parameters: s_psql);
+            world.AdvanceSeconds(0.5 + i);
+            Assert.Null(client.Fatal?.Detail);
             Assert.Equal((SqlState.ConnectionFailure, Refused), (client.Fatal?.SqlState, client.Fatal?.Message));
             Assert.True(client.IsClosed);
         }
@@ -38,7 +56,7 @@ public sealed class OutageTests
         var served = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        var (usual, other) = (world.Join(), world.Join(parameters: ("search_path", "other")));
+        var (usual, other) = (world.Join(), world.Join(parameters: [s_psql, ("search_path", "other")]));
         usual.Query("echo usual");
         served.Query("echo served");
         world.AdvanceSeconds(40);
@@ -112,7 +130,7 @@ public sealed class OutageTests
         );
         world.Database.Defaults[TargetRole.Recovery] = "on";
         world.Database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        var client = world.Join();
+        var client = world.Join(parameters: s_psql);
         world.AdvanceSeconds(30);
         Assert.False(client.IsClosed || client.IsReady);
 
@@ -149,10 +167,9 @@ public sealed class OutageTests
         world.Login().Leave();
         Assert.Null(world.Reload(new WorldOptions { Databases = "app = host=10.0.0.1 port=5999" }));
 
-        Assert.Equal(
-            "database \"app\" is not reachable: 10.0.0.1:5999: Connection refused",
-            world.Join().Fatal?.Message
-        );
+        var client = world.Join(parameters: s_psql);
+        world.AdvanceSeconds(0.5);
+        Assert.Equal("database \"app\" is not reachable: 10.0.0.1:5999: Connection refused", client.Fatal?.Message);
         world.AssertClean();
     }
 }

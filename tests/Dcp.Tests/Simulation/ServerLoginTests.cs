@@ -71,8 +71,6 @@ public sealed class ServerLoginTests
     }
 
     [Theory]
-    [InlineData("53300", "sorry, too many clients already")]
-    [InlineData("57P03", "the database system is starting up")]
     [InlineData("28000", "role \"alice\" is not permitted to log in")]
     public async Task Clients_that_log_in_get_the_databases_login_error(string sqlState, string message)
     {

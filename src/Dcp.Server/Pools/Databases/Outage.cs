@@ -3,10 +3,9 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Decides whether new clients wait for an unreachable database or get an error. A database that has answered before
-/// may be restarting or failing over, and clients wait for it. One that has not answered since dcp started, or not for
-/// as long as a login may take, is down or wrongly configured. One object for all databases with the same hosts. Any
-/// thread.
+/// Decides whether new clients wait for an unreachable database or get an error. It may be starting, restarting or
+/// failing over, so they wait until it has been unreachable for as long as a login may take. One object for all
+/// databases with the same hosts. Any thread.
 /// </summary>
 internal sealed class Outage
 {
@@ -17,6 +16,9 @@ internal sealed class Outage
 
     /// <summary>Each host with the reason why it cannot be reached; null if one answered the last time.</summary>
     internal string? Hosts { get; private set; }
+
+    /// <summary>As <see cref="Hosts"/>, but only if no host has ever answered, so the address may be wrong.</summary>
+    internal string? NeverReached => _hasAnswered ? null : Hosts;
 
     /// <summary>The error for clients of a database, which is also logged.</summary>
     internal static PoolError Error(string database, string hosts) =>
@@ -70,10 +72,7 @@ internal sealed class Outage
         var patience = pools.Catalog.Settings.ClientLoginTimeout;
         var clock = pools.Reactors[0].Clock;
         lock (_gate)
-        {
-            return _since is { } since
-                && (!_hasAnswered || (patience > TimeSpan.Zero && clock.GetElapsedTime(since) >= patience));
-        }
+            return _since is { } since && patience > TimeSpan.Zero && clock.GetElapsedTime(since) >= patience;
     }
 
     private bool FailsChecks(PoolSet pools, Database database) =>

@@ -16,14 +16,16 @@ internal sealed class LoginPauses(PoolTime time)
 
     private TimeSpan _pause;
     private long _until;
+    private long? _failingSince;
+    private long? _reportedAt;
     private bool _isProven;
 
     /// <summary>The error of the last login; null if it succeeded, or if it says nothing about the next one.</summary>
     internal PoolError? Failure { get; private set; }
 
     /// <summary>
-    /// The database was unreachable. That may have changed, so the next client does not get this error without a new
-    /// attempt.
+    /// The database was unreachable, starting or full. That may have changed, so the next client does not get this
+    /// error without a new attempt.
     /// </summary>
     internal bool IsAway { get; private set; }
 
@@ -49,20 +51,38 @@ internal sealed class LoginPauses(PoolTime time)
             if (_pause > longest)
                 _pause = longest;
             _until = now + time.Ticks(_pause);
+            if (!failure.Away)
+                _until = Math.Min(_until, now + UntilRegularAttempt(time.Ticks(longest), now));
         }
 
         Failure = failure.Told;
-        IsAway = failure.Away || failure.Outage is not null;
+        IsAway = failure.Away || failure.Error.IsTransient || failure.Outage is not null;
         _isProven = false;
         return time.Span(_until - now);
+    }
+
+    /// <summary>
+    /// Decides whether waiting clients get this error. They get a transient one only after each full interval, so that
+    /// they can outwait it however many attempts dcp makes meanwhile.
+    /// </summary>
+    internal bool TryReport(LoginFailed failure, TimeSpan interval, long now)
+    {
+        if (failure.Error.IsTransient && now - (_reportedAt ??= now) < time.Ticks(interval))
+            return false;
+        _reportedAt = now;
+        return true;
     }
 
     /// <summary>Forgets failures, because the host or login has changed.</summary>
     internal void Forget()
     {
-        Failure = null;
+        (Failure, _failingSince, _reportedAt) = (null, null, null);
         _pause = TimeSpan.Zero;
     }
+
+    /// <summary>Growing pauses must not skip the attempts that a fixed interval would have made.</summary>
+    private long UntilRegularAttempt(long interval, long now) =>
+        interval > 0 ? interval - ((now - (_failingSince ??= now)) % interval) : 0;
 }
 
 /// <summary>Calculates with times as differences of a clock's timestamps.</summary>
