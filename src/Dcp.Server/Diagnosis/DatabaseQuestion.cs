@@ -1,16 +1,13 @@
 using System.Globalization;
 using System.Text;
-using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
-using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Diagnosis;
 
 /// <summary>
-/// Asks a host what its sessions do. That needs a connection of its own, because all servers of the pool may be
-/// blocked. It logs in as the pool does, and ends after the question. On the first reactor.
+/// Asks a host what its sessions do, on a <see cref="SideConnection"/>. On the first reactor.
 /// </summary>
 internal static class DatabaseQuestion
 {
@@ -36,54 +33,18 @@ internal static class DatabaseQuestion
         ORDER BY state IS NOT DISTINCT FROM 'idle', state IS NULL
         """;
 
-    private static readonly CheckConfig s_question = new()
-    {
-        Method = new CheckMethod(CheckKind.Query),
-        Timeout = TimeSpan.FromSeconds(3),
-    };
-
     /// <summary>Asks the host that has most of the pool's servers.</summary>
     internal static async Task<DatabaseView> AskAsync(Pool pool)
     {
-        var servers = pool.Snapshot().Servers.Where(server => server is { Member: not null, ProcessId: not 0 });
-        var onHost = servers.GroupBy(server => server.Member).MaxBy(same => same.Count());
-        DatabaseView view = new(onHost?.Key, pool.Reactors[0].Clock.GetTimestamp());
-        if (onHost?.Key is not { EndPoint: { } endPoint } host)
-            return view with { Failure = "the pool has no server connection" };
-        if (onHost.First().IsCockroach)
+        var (host, own) = SideConnection.ChooseHost(pool);
+        DatabaseView view = new(host, pool.Reactors[0].Clock.GetTimestamp());
+        if (own.Any(server => server.IsCockroach))
             return view with { Failure = "this is not supported on CockroachDB" };
-        if (ReachedLimit(pool) is { } limit)
-            return view with { Failure = $"{limit.Setting} has been reached" };
-        var (session, refusal) = await CheckSession.OpenAsync(
-            new CheckCall(pool.Reactors[0], endPoint, host.Entry.Target, s_question, await AccessAsync(pool, host))
-        );
+        var (session, failure) = await SideConnection.OpenAsync(pool, host);
         if (session is null)
-            return view with { Failure = TextOf(refusal!) };
+            return view with { Failure = failure };
         using (session)
-            return await ReadAsync(session, view, [.. onHost.Select(server => server.ProcessId)]);
-    }
-
-    /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
-    internal static Budget? ReachedLimit(Pool pool) =>
-        Array.Find([pool.Database.Budget, pool.User.Budget, pool.Database.Host?.Budget], budget =>
-            budget is { Limit: > 0 } && budget.Taken >= budget.Limit
-        );
-
-    private static async Task<CheckAccess> AccessAsync(Pool pool, Member host)
-    {
-        var (entry, tls) = (pool.Database.Config, pool.Set.Catalog.ServerTls);
-        var credentials =
-            entry.PasswordSource.IsSet
-            && await ExpiringLogin.AskAsync(pool.Set, pool.Database, pool.User.Name, host.Entry.Target)
-                is { Password: { } password }
-                ? ServerCredentials.FromPassword(pool.User.Name, password)
-                : pool.Credentials;
-        return new CheckAccess(
-            credentials,
-            entry.DbName,
-            tls.ForCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
-            tls.Mode is not (SslMode.Allow or SslMode.Prefer)
-        );
+            return await ReadAsync(session, view, [.. own.Select(server => server.ProcessId)]);
     }
 
     /// <param name="own">The processes of the pool's servers.</param>
@@ -102,7 +63,7 @@ internal static class DatabaseQuestion
         if (failure is null)
             (rows, failure) = await session.AskAsync(Sessions);
         if (failure is not null)
-            return view with { Failure = TextOf(failure) };
+            return view with { Failure = SideConnection.TextOf(failure) };
         var blocked = seen.FindAll(one => one is { IsOwn: true, Wait: "Lock" });
         return view with
         {
@@ -116,8 +77,6 @@ internal static class DatabaseQuestion
                 .ToDictionary(backend => backend.Process),
         };
     }
-
-    private static string TextOf(CheckResult failure) => failure.Info.Length > 0 ? failure.Info : failure.Code;
 
     private static Backend BackendOf(string?[] row) =>
         new(

@@ -177,7 +177,7 @@ internal sealed class Examination(Pool pool, Symptoms symptoms, ILookup<Pool, Ho
                 $"the database is slow to accept new connections.{Queue}",
                 "Check the entry's host and port with 'dcp check --ask'. min_pool_size keeps connections open."
             );
-        if ((pool.Size == 0 || _now.Servers.Count < pool.Size) && DatabaseQuestion.ReachedLimit(pool) is { } limit)
+        if ((pool.Size == 0 || _now.Servers.Count < pool.Size) && SideConnection.ReachedLimit(pool) is { } limit)
             return new Finding(
                 ProblemKind.Pool,
                 $"{limit.Setting} = {limit.Limit} has been reached, and this pool has {Servers}.{Queue}",
