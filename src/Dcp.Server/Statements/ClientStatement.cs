@@ -17,16 +17,45 @@ internal sealed class ClientStatement(
     /// <summary>The name as the client has sent it.</summary>
     internal byte[] Name { get; } = name;
 
-    /// <summary>
-    /// The shared statement. It is replaced when the client changes settings that alter the meaning of the text.
-    /// </summary>
+    /// <summary>The statement on servers. It is replaced when another one fits the client's session better.</summary>
     internal Statement Statement { get; set; } = statement;
 
     /// <inheritdoc cref="KeptFacts.Of"/>
     internal TextFacts FactsFor(SqlRules rules, KnownNames names) => _facts.Of(Statement.Body, rules, names);
 
-    /// <summary>The <see cref="ResultShape"/> that the client knows.</summary>
+    /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
+    internal int Length { get; } = statement.Body.Length;
+
+    /// <summary>The <see cref="StatementTable.Now"/> before which a server's copy is too old.</summary>
+    internal long PreparedAt { get; set; }
+
+    internal ParseDependencies Dependencies { get; set; }
+
+    /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>
+    internal ParseSettings? ParsedWith { get; set; }
+
+    /// <summary>The settings with which all clients run <see cref="Statement"/>.</summary>
+    internal ParseSettings? RunsWith { get; set; }
+
+    /// <summary>The <see cref="ResultShape"/> that the client has prepared.</summary>
     internal long Shape { get; set; }
+
+    /// <inheritdoc cref="ServerStatement.ParameterTypes"/>
+    internal byte[] ParameterTypes { get; set; } = [];
+
+    /// <summary>The number of the request for which a copy with another shape was last parsed again.</summary>
+    internal int? RecheckedIn { get; set; }
+
+    /// <summary>
+    /// The body of a Parse that names the types of all parameters; null if they are unknown, or are named already.
+    /// </summary>
+    internal byte[]? TypedBody()
+    {
+        var types = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
+        return ParameterTypes.Length == 0 || Statement.Body.AsSpan(types).SequenceEqual(ParameterTypes)
+            ? null
+            : [.. Statement.Body.AsSpan(0, types), .. ParameterTypes];
+    }
 
     /// <summary>
     /// DEALLOCATE ALL or DISCARD ALL has removed the statement. It does not come back if later requests are skipped.

@@ -73,8 +73,16 @@ internal sealed class ClientStatements(long id)
     /// <summary>
     /// The client has all of these. Otherwise a statement that executes them fails with the server's error.
     /// </summary>
-    internal bool HasAll(Mention[] mentions) =>
-        Array.TrueForAll(mentions, mention => mention.Prepares || Find(mention.Name) is not null);
+    internal bool HasAll(Mention[] mentions)
+    {
+        foreach (var mention in mentions)
+        {
+            if (!mention.Prepares && Find(mention.Name) is null)
+                return false;
+        }
+
+        return true;
+    }
 
     internal void Add(ClientStatement statement)
     {
@@ -162,6 +170,5 @@ internal sealed class ClientStatements(long id)
         _isRented = false;
     }
 
-    private static int SizeOf(ClientStatement statement) =>
-        statement.Name.Length + statement.Statement.Body.Length + Overhead;
+    private static int SizeOf(ClientStatement statement) => statement.Name.Length + statement.Length + Overhead;
 }

@@ -8,29 +8,37 @@ namespace Dcp.Server.Statements;
 /// </summary>
 internal static class ResultShape
 {
-    /// <summary>The client has not asked.</summary>
+    /// <summary>The statement has not been described.</summary>
     internal const long Unknown = 0;
 
     /// <summary>The statement has no result.</summary>
     internal const long Nothing = 1;
 
+    /// <summary>The description is too long to be read, so it cannot be compared.</summary>
+    internal const long Unread = 2;
+
     private const int AfterName = 18;
 
+    /// <summary>A client that knows the first shape can use a statement with the second.</summary>
+    internal static bool Matches(long known, long other) =>
+        known == other || known is Unknown or Unread || other == Unread;
+
     /// <param name="parameters">The body of ParameterDescription, as on the wire.</param>
-    internal static long OfParameters(ReadOnlySpan<byte> parameters) => Add(Nothing, parameters);
+    internal static long OfParameters(ReadOnlySpan<byte> parameters) =>
+        parameters.IsEmpty ? Unread : Add(Nothing, parameters);
 
     /// <param name="shape">The number for the parameters.</param>
     /// <param name="columns">The body of RowDescription. The columns' tables are ignored.</param>
     internal static long WithColumns(long shape, ReadOnlySpan<byte> columns)
     {
-        if (columns.Length < sizeof(short))
-            return Unknown;
+        if (shape == Unread || columns.Length < sizeof(short))
+            return Unread;
         var rest = columns[sizeof(short)..];
         while (!rest.IsEmpty)
         {
             var name = rest.IndexOf((byte)0) + 1;
             if (name == 0 || rest.Length < name + AfterName)
-                return Unknown;
+                return Unread;
             var type = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 6)..]);
             var modifier = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 12)..]);
             shape = Mix(Mix(Add(shape, rest[..name]), type), modifier);

@@ -12,11 +12,11 @@ internal sealed class ServerStatements
     private const long None = 0,
         Unknown = -1;
 
-    private readonly Dictionary<Statement, LinkedListNode<Statement>> _nodes = [];
-    private readonly LinkedList<Statement> _byUse = new();
+    private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodes = [];
 
-    /// <summary>The shapes of the results that the server has described.</summary>
-    private readonly Dictionary<Statement, long> _shapes = [];
+    /// <summary>Copies in doubt come first. The server may not have them, so they are closed and never used.</summary>
+    private readonly LinkedList<ServerStatement> _byUse = new();
+    private long _epoch;
     private long _unnamedOf;
     private long _unnamedVersion;
 
@@ -28,7 +28,7 @@ internal sealed class ServerStatements
     /// <summary>True if the server has the statement, which then counts as used.</summary>
     internal bool Use(Statement statement)
     {
-        if (!_nodes.TryGetValue(statement, out var node))
+        if (!_nodes.TryGetValue(statement, out var node) || IsInDoubt(node.Value))
             return false;
         if (node.Next is null)
             return true;
@@ -37,56 +37,68 @@ internal sealed class ServerStatements
         return true;
     }
 
-    internal bool Has(Statement statement) => _nodes.ContainsKey(statement);
+    internal bool Has(Statement statement) => Find(statement) is not null;
 
-    internal void Add(Statement statement)
+    /// <summary>The server's copy; null unless it certainly has one.</summary>
+    internal ServerStatement? Find(Statement statement) =>
+        _nodes.TryGetValue(statement, out var node) && !IsInDoubt(node.Value) ? node.Value : null;
+
+    /// <summary>Notes a Parse. The caller has closed the statements of <see cref="TryEvict"/> before it.</summary>
+    internal ServerStatement Add(Statement statement, long parsedAt = 0)
     {
-        LinkedListNode<Statement> node = new(statement);
-        if (!_nodes.TryAdd(statement, node))
-            return;
-        _byUse.AddLast(node);
-        // The description of an earlier one of this name may have come after its end.
-        _shapes.Remove(statement);
+        Remove(statement);
+        return (_nodes[statement] = _byUse.AddLast(new ServerStatement(statement, parsedAt, _epoch))).Value;
     }
-
-    /// <summary>The <see cref="ResultShape"/> on this server.</summary>
-    internal long ShapeOf(Statement statement) => _shapes.GetValueOrDefault(statement);
-
-    internal void Tell(Statement statement, long shape) => _shapes[statement] = shape;
 
     /// <summary>The <see cref="ResultShape"/> of the present unnamed statement.</summary>
     internal long UnnamedShape { get; set; }
 
     internal void Remove(Statement statement)
     {
-        _shapes.Remove(statement);
         if (_nodes.Remove(statement, out var node))
             _byUse.Remove(node);
     }
 
-    /// <summary>Removes the least recently used statement, if there are at least <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Removes a statement that is in doubt, or the least recently used one if there are at least
+    /// <paramref name="limit"/>.
+    /// </summary>
     internal bool TryEvict(int limit, [NotNullWhen(true)] out Statement? evicted)
     {
-        evicted = _nodes.Count > 0 && _nodes.Count >= limit ? _byUse.First!.Value : null;
+        evicted = _byUse.First?.Value is { } first && (IsInDoubt(first) || Count >= limit) ? first.Statement : null;
         if (evicted is not null)
             Remove(evicted);
         return evicted is not null;
     }
 
-    /// <summary>Adds a statement again that was not closed after all.</summary>
-    internal void Restore(Statement statement)
+    /// <summary>Notes that a Close was skipped.</summary>
+    /// <param name="copy">The copy that the server has kept; null if it is not needed any more.</param>
+    internal void Restore(Statement statement, ServerStatement? copy)
     {
-        LinkedListNode<Statement> node = new(statement);
-        if (_nodes.TryAdd(statement, node))
-            _byUse.AddFirst(node);
+        if (_nodes.ContainsKey(statement))
+            return;
+        if (copy is null || IsInDoubt(copy))
+            Doubt(statement);
+        else
+            _nodes[statement] = _byUse.AddLast(copy);
+    }
+
+    /// <summary>Notes that any statement may be gone. Each is prepared again when it is needed.</summary>
+    internal void Doubt() => _epoch++;
+
+    /// <summary>Notes that this statement may be gone.</summary>
+    internal void Doubt(Statement statement)
+    {
+        Remove(statement);
+        _nodes[statement] = _byUse.AddFirst(new ServerStatement(statement, 0, Unknown));
     }
 
     /// <summary>Removes all statements after DEALLOCATE ALL or DISCARD ALL.</summary>
     internal void Clear()
     {
         _nodes.Clear();
-        _shapes.Clear();
         _byUse.Clear();
+        _epoch++;
     }
 
     internal bool HasUnnamedOf(ClientStatements client) =>
@@ -120,6 +132,8 @@ internal sealed class ServerStatements
         if (HasNoUnnamed)
             _unnamedOf = Unknown;
     }
+
+    private bool IsInDoubt(ServerStatement copy) => copy.Epoch != _epoch;
 
     private bool IsUnnamed(ClientStatements client, long version) =>
         _unnamedOf == client.Id && _unnamedVersion == version;

@@ -4,7 +4,7 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Statements;
 
 /// <summary>
-/// A prepared statement that all clients and servers share: one copy of its text in the process, and one name on all
+/// A prepared statement that clients and servers share: one copy of its text in the process, and one name on all
 /// servers. Created by <see cref="StatementTable"/>. Immutable, except for <see cref="IsRetired"/>. Any thread.
 /// </summary>
 internal sealed class Statement
@@ -32,6 +32,9 @@ internal sealed class Statement
 
     /// <summary>The settings with which the text is read, such as search_path; null if none matters.</summary>
     internal string? Scope { get; }
+
+    /// <summary>The statement belongs to one name of one client.</summary>
+    internal bool IsPrivate { get; init; }
 
     /// <summary>The number of schema changes at the time of its creation.</summary>
     internal long Schema { get; }

@@ -14,6 +14,7 @@ internal sealed class StatementTable
     private readonly Dictionary<int, Slot> _slots = [];
     private long _last;
     private long _schema;
+    private long _now;
     private int _count;
     private int _sweepAt = FirstSweep;
 
@@ -27,10 +28,18 @@ internal sealed class StatementTable
         }
     }
 
+    /// <summary>A logical clock that orders the Parse messages of all clients and servers.</summary>
+    internal long Now => Volatile.Read(ref _now);
+
+    /// <summary>Returns a time that is later than that of any Parse so far.</summary>
+    internal long Tick() => Interlocked.Increment(ref _now);
+
+    /// <summary>A statement that <see cref="Intern"/> gives to no other client.</summary>
+    internal Statement CreatePrivate(ReadOnlySpan<byte> body) => new(NextNumber(), null, 0, body) { IsPrivate = true };
+
     /// <summary>
-    /// Notes a change of the schema. A client that prepares a text from now on gets a new statement, because servers
-    /// may have kept the old result. A change made elsewhere is only noticed when a server refuses the old statement
-    /// (<see cref="Statement.IsRetired"/>).
+    /// Notes a change of the schema. A client that prepares a text from now on gets a new statement, and leaves the
+    /// servers' old copies to the clients that prepared them.
     /// </summary>
     internal void SchemaChanged()
     {
@@ -63,7 +72,7 @@ internal sealed class StatementTable
                 _slots.TryGetValue(hash, out first);
             }
 
-            Statement statement = new((++_last).ToString(CultureInfo.InvariantCulture), scope, _schema, body);
+            Statement statement = new(NextNumber(), scope, _schema, body);
             _slots[hash] = new Slot(new WeakReference<Statement>(statement), first);
             _count++;
             return statement;
@@ -101,6 +110,8 @@ internal sealed class StatementTable
             _sweepAt = Math.Max(FirstSweep, 2 * live);
         }
     }
+
+    private string NextNumber() => Interlocked.Increment(ref _last).ToString(CultureInfo.InvariantCulture);
 
     private static int HashOf(ReadOnlySpan<byte> body, string? scope)
     {

@@ -343,6 +343,7 @@ public sealed class RelayAllocationTests
             List<byte> answer = [];
             while (!messages.IsEmpty)
             {
+                var length = 1 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(messages[1..]);
                 answer.AddRange(
                     messages[0] switch
                     {
@@ -352,7 +353,14 @@ public sealed class RelayAllocationTests
                             .. Message('S', "application_name\0test\0"),
                         ],
                         (byte)'P' => Message('1', ""),
+                        (byte)'B' when messages[..length].IndexOf("application_name"u8) >= 0 =>
+                        [
+                            .. Message('2', ""),
+                            .. Message('S', "application_name\0test\0"),
+                        ],
                         (byte)'B' => Message('2', ""),
+                        (byte)'D' when messages[5] == 'S' => [.. Message('t', "\0\0"), .. Message('n', "")],
+                        (byte)'C' => Message('3', ""),
                         (byte)'E' => s_row,
                         (byte)'S' => Message('Z', "I"),
                         (byte)'Q' when messages.IndexOf("set_config"u8) >= 0 =>
@@ -366,7 +374,7 @@ public sealed class RelayAllocationTests
                         _ => [],
                     }
                 );
-                messages = messages[(1 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(messages[1..]))..];
+                messages = messages[length..];
             }
 
             Interlocked.Increment(ref _requests);

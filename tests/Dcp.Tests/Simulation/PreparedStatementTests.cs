@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Dcp.Wire;
 
@@ -7,18 +8,43 @@ public sealed class PreparedStatementTests
 {
     private const int Size = 8 * 1024 * 1024;
 
-    [Fact]
-    public async Task One_statement_of_two_clients_is_prepared_once()
+    [Theory]
+    [InlineData("follow", 2)]
+    [InlineData("ignore", 1)]
+    public async Task Two_clients_share_one_statement_that_is_parsed_for_each_unless_state_is_ignored(
+        string state,
+        int parses
+    )
     {
-        await using var world = World.Start("default_pool_size = 1");
+        await using var world = World.Start($"default_pool_size = 1\ntransaction_state = {state}");
         var (one, other) = (world.Login(), world.Login());
 
         Assert.Equal("hello you", Execute(world, one, "mine", "echo hello $1", "you").Row);
         Assert.Equal("hello me", Execute(world, other, "theirs", "echo hello $1", "me").Row);
         Assert.Equal("hello again", Execute(world, one, "mine", null, "again").Row);
 
-        Assert.Equal(1, world.Database.Parses);
+        Assert.Equal(parses, world.Database.Parses);
         Assert.Equal(["PGBOUNCER_1"], world.Database.Backends.Single().Statements);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_server_parses_a_statement_again_only_for_a_client_that_prepared_it_later()
+    {
+        await using var world = World.Start("default_pool_size = 2");
+        var (early, late, holder) = (world.Login(), world.Login(), world.Login());
+        early.Ask("begin");
+        Execute(world, early, "mine", "echo same");
+        Execute(world, late, "mine", "echo same");
+        holder.Ask("begin");
+        early.Ask("commit");
+
+        Execute(world, early, "mine", null);
+        Assert.Equal(2, world.Database.Parses);
+        foreach (var client in (SimClient[])[late, early, late, early])
+            Assert.Equal("same", Execute(world, client, "mine", null).Row);
+        Assert.Equal(3, world.Database.Parses);
+        holder.Ask("commit");
         world.AssertClean();
     }
 
@@ -255,7 +281,7 @@ public sealed class PreparedStatementTests
         Execute(world, client, "mine", null);
 
         var counters = world.Pools.All.Single().CountersByReactor[0];
-        Assert.Equal((2, 1, 3), (counters.ClientParses, counters.ServerParses, counters.Binds));
+        Assert.Equal((2, 2, 3), (counters.ClientParses, counters.ServerParses, counters.Binds));
         Assert.Equal(1, world.Pool().Servers.Single().Statements.Count);
         world.AssertClean();
     }
@@ -283,6 +309,33 @@ public sealed class PreparedStatementTests
             client.Leave();
             world.Run();
         }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("retry_transactions=3")]
+    public async Task A_request_is_answered_wherever_its_bytes_are_split(string setting)
+    {
+        await using var world = World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 {setting}" });
+        var client = world.Login();
+        Parse(world, client, "statement", "echo hello $1");
+        ArrayBufferWriter<byte> request = new();
+        FrontendMessages.WriteBind(request, "", "statement", [], ["you"u8.ToArray()], []);
+        FrontendMessages.WriteExecute(request, ""u8);
+        FrontendMessages.WriteSync(request);
+
+        for (var cut = 1; cut < request.WrittenCount; cut++)
+        {
+            client.Ask("begin");
+            client.SendBytes(request.WrittenSpan[..cut]);
+            world.Run();
+            client.SendBytes(request.WrittenSpan[cut..]);
+            world.Run();
+            Assert.Equal("hello you", client.Take().Row);
+            client.Ask("commit");
+        }
+
+        world.AssertClean();
     }
 
     private static Answer Execute(World world, SimClient client, string name, string? sql, params string[] values)

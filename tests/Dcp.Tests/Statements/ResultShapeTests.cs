@@ -51,15 +51,18 @@ public sealed class ResultShapeTests
         Assert.Equal(Of([], s_id), Of([], s_id with { TableOid = 16400, ColumnNumber = 3 }));
 
     [Fact]
-    public void A_description_that_cannot_be_read_has_no_shape()
+    public void A_description_that_cannot_be_read_is_not_compared()
     {
         var whole = Columns(s_id, s_name);
         var first = Columns(s_id).Length;
         foreach (var length in Enumerable.Range(0, whole.Length).Except([sizeof(short), first]))
         {
             var part = whole.AsSpan(0, length);
-            Assert.Equal(ResultShape.Unknown, ResultShape.WithColumns(ResultShape.Nothing, part));
+            Assert.Equal(ResultShape.Unread, ResultShape.WithColumns(ResultShape.Nothing, part));
         }
+
+        Assert.True(ResultShape.Matches(ResultShape.Unread, Of([], s_id)));
+        Assert.True(ResultShape.Matches(Of([], s_id), ResultShape.Unread));
     }
 
     private static long Of(int[] parameters, params FieldDescription[] columns) =>

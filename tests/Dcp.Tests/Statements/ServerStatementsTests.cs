@@ -24,13 +24,26 @@ public sealed class ServerStatementsTests
     public void The_description_of_a_statement_that_was_closed_meanwhile_says_nothing_about_its_next_one()
     {
         Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
-        _server.Add(statement);
+        var closed = _server.Add(statement);
         Assert.True(_server.TryEvict(1, out _));
-        _server.Tell(statement, 7);
-        _server.Add(statement);
-        Assert.Equal(ResultShape.Unknown, _server.ShapeOf(statement));
+        var next = _server.Add(statement);
+        closed.Shape = 7;
+        Assert.Equal(ResultShape.Unknown, _server.Find(statement)!.Shape);
 
-        _server.Tell(statement, 8);
-        Assert.Equal(8, _server.ShapeOf(statement));
+        next.Shape = 8;
+        Assert.Equal(8, _server.Find(statement)!.Shape);
+    }
+
+    [Fact]
+    public void A_statement_in_doubt_is_not_used_and_is_closed_before_the_next_Parse()
+    {
+        Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
+        _server.Add(statement);
+        _server.Doubt();
+
+        Assert.False(_server.Use(statement));
+        Assert.True(_server.TryEvict(limit: 100, out var evicted));
+        Assert.Same(statement, evicted);
+        Assert.Equal(0, _server.Count);
     }
 }

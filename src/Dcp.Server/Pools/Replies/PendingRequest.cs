@@ -26,6 +26,9 @@ internal record struct PendingRequest
     /// <summary>The server's statement that the request is about.</summary>
     internal Statement? Statement { get; init; }
 
+    /// <summary>The server's copy that a Describe or Close is about.</summary>
+    internal ServerStatement? Copy { get; init; }
+
     /// <summary>
     /// The client's name for the statement. Parse has added it, and Close has removed it; others only use it.
     /// </summary>
@@ -91,7 +94,7 @@ internal record struct PendingRequest
                 if (Named is { IsGone: false })
                     Named.Owner.Add(Named);
                 if (Statement is not null)
-                    server.Restore(Statement);
+                    server.Restore(Statement, Copy);
                 break;
         }
     }

@@ -27,6 +27,9 @@ internal sealed partial class ReplyQueue
     /// </summary>
     internal bool IsCalm => Status != TransactionStatus.Failed && _marks.LastRun < _first && !HasEarlier;
 
+    /// <summary>The transaction has failed, and nothing has run since that could end it.</summary>
+    internal bool IsFailed => Status == TransactionStatus.Failed && _marks.LastRun <= _marks.LastEnd && !HasEarlier;
+
     /// <summary>The number of unanswered requests. Clients that wait for answers continue when it changes.</summary>
     internal int Count => (int)(_end - _first) - _ignored;
 
@@ -84,6 +87,8 @@ internal sealed partial class ReplyQueue
         if (code == BackendCode.ParameterDescription)
         {
             _shape = ResultShape.OfParameters(body);
+            if (Oldest.Copy is { } described && !body.SequenceEqual(described.ParameterTypes))
+                described.ParameterTypes = body.ToArray();
             return;
         }
 
@@ -93,10 +98,9 @@ internal sealed partial class ReplyQueue
         var shape = code == BackendCode.NoData ? _shape : ResultShape.WithColumns(_shape, body);
         _shape = ResultShape.Unknown;
         ref readonly var request = ref Oldest;
+        request.Copy?.Shape = shape;
         if (request.Named is { } named)
-            named.Shape = shape;
-        if (request.Statement is { } statement)
-            Statements.Tell(statement, shape);
+            (named.Shape, named.ParameterTypes) = (shape, request.Copy?.ParameterTypes ?? []);
         if (!request.IsOfUnnamed)
             return;
         Statements.UnnamedShape = shape;

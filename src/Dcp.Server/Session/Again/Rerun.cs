@@ -362,7 +362,7 @@ internal sealed class Rerun(ClientSession session)
             return;
         if (_reason == RerunReasons.Evicted)
         {
-            server.Statements.Remove(named.Statement);
+            server.Statements.Doubt(named.Statement);
             return;
         }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Statements;
 using Dcp.Wire;
@@ -8,7 +7,8 @@ namespace Dcp.Server.Session;
 
 /// <content>
 /// Messages with the name of a prepared statement. Only their beginning is needed; it stays in the client's input until
-/// it is complete, and the rest is streamed. A Parse is needed as a whole.
+/// it is complete, and the rest is streamed. A Parse is needed as a whole, and so is a Bind whose parameters change
+/// settings.
 /// </content>
 internal partial struct ClientRelay
 {
@@ -49,24 +49,24 @@ internal partial struct ClientRelay
         var whole = length < rest.Length;
         var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
         if (!StatementHead.TryRead(type, body, out var head))
-        {
-            if (whole)
-                return Taken.AsAnyOther;
-            if (body.Length >= StatementHead.Longest)
-                return Refuse($"statement name is longer than {StatementHead.Longest >> 10} kB", out step);
-            return Taken.Not;
-        }
+            return whole ? Taken.AsAnyOther : AwaitName(body, out step);
 
         // Data after the single name is an error, which the server reports.
         var isOdd = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
         if (head.IsPortal || isOdd || server is { Replies.IsIgnoring: true })
             return Taken.AsAnyOther;
-        if (type == FrontendCode.Parse && !whole && LongText.Takes(head.Name, length, hasServer: server is not null))
-            return TakeLong(body, length, ref cursor, out step);
+        if (
+            type == FrontendCode.Parse
+            && !whole
+            && LongMessage.TakesParse(head.Name, length, hasServer: server is not null)
+        )
+            return TakeLong(type, body, length, ref cursor, out step);
         step = RelayStep.NeedServer;
         if (server is null)
             return Taken.Not;
         step = RelayStep.NeedInput;
+        if (type == FrontendCode.Bind && !whole && LongMessage.TakesBind(statements.FactsOf(head.Name), length))
+            return TakeLong(type, body, length, ref cursor, out step);
         var afterName = body[head.NameEnd..];
         cursor.Flush();
         var facts = type == FrontendCode.Parse ? gears!.InFront(whole ? afterName : default) : default;
@@ -85,7 +85,7 @@ internal partial struct ClientRelay
             return Taken.Not;
         }
 
-        if (type == FrontendCode.Bind && statements.IsChanged(server, head.Name))
+        if (statements.IsChanged(server, type, head.Name))
         {
             RefusedRequest.SendBind(server, StatementErrors.Changed);
             return PassOver(length, ref cursor);
@@ -95,19 +95,33 @@ internal partial struct ClientRelay
         return Taken.Whole;
     }
 
+    private Taken AwaitName(ReadOnlySpan<byte> body, out RelayStep step)
+    {
+        step = RelayStep.NeedInput;
+        return body.Length < StatementHead.Longest
+            ? Taken.Not
+            : Refuse($"statement name is longer than {StatementHead.Longest >> 10} kB", out step);
+    }
+
     private Taken Refuse(string violation, out RelayStep step)
     {
         step = Refuse(violation);
         return Taken.Not;
     }
 
-    /// <summary>Begins to collect a Parse that is longer than the input holds.</summary>
-    private Taken TakeLong(ReadOnlySpan<byte> body, int length, ref RelayCursor cursor, out RelayStep step)
+    /// <summary>Begins to collect a message that is longer than the input holds.</summary>
+    private Taken TakeLong(
+        FrontendCode type,
+        ReadOnlySpan<byte> body,
+        int length,
+        ref RelayCursor cursor,
+        out RelayStep step
+    )
     {
         step = RelayStep.NeedInput;
         if (length > StatementLimits.Longest)
             return Refuse(StatementLimits.TooLong, out step);
-        _long = new LongText(length - 4);
+        _long = new LongMessage(type, length - 4);
         _long.Add(body);
         cursor.Drop(cursor.Rest.Length);
         return Taken.Whole;
@@ -199,59 +213,12 @@ internal partial struct ClientRelay
                 break;
         }
 
-        var replaced = 0;
-        if (!name.IsEmpty)
-        {
-            var output = server.Connection!;
-            Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
-            header[0] = rest[0];
-            BinaryPrimitives.WriteInt32BigEndian(header[1..], length - head.Name.Length + name.Length);
-            output.Write(header);
-            output.Write(body[..head.NameStart]);
-            output.Write(name);
-            replaced = MessageScanner.HeaderSize + head.NameEnd - 1;
-        }
-
+        var replaced = name.IsEmpty
+            ? 0
+            : MessageScanner.HeaderSize + head.WriteRenamed(server.Connection!, type, length, body, name);
         var arrived = Arrived(rest, length, forwardsRest: true);
         var dropped = drops ? arrived : replaced;
         cursor.Drop(dropped);
         cursor.Pass(arrived - dropped);
-    }
-
-    /// <summary>
-    /// Collects the part of a long Parse that has arrived, and sends the message to the server once it is complete.
-    /// </summary>
-    private RelayStep FinishLong(Connection client, ServerConnection? server, StatementRelay? statements)
-    {
-        var parse = _long!;
-        var part = Math.Min(parse.Missing, client.Input.Length);
-        parse.Add(client.Input[..part]);
-        client.Consume(part);
-        if (!parse.IsWhole)
-            return RelayStep.NeedInput;
-        if (server is null)
-            return RelayStep.NeedServer;
-        StatementHead.TryRead(FrontendCode.Parse, parse.Body, out var head);
-        if (statements is null || server.Replies.IsIgnoring)
-        {
-            server.Replies.Sent(Request.Parse);
-            StatementHead.WriteParse(server.Connection!, head.Name, parse.Body[head.NameEnd..]);
-        }
-        else if (!head.Name.IsEmpty && statements.IsFull)
-        {
-            return Refuse(StatementLimits.TooMuch);
-        }
-        else if (statements.DependsOnAnswers(server, FrontendCode.Parse, head.Name, parse.Body[head.NameEnd..]))
-        {
-            return RelayStep.NeedAnswers;
-        }
-        else
-        {
-            statements.ParseLong(server, head.Name, parse.Body[head.NameEnd..]);
-        }
-
-        parse.Free();
-        _long = null;
-        return RelayStep.NeedInput;
     }
 }

@@ -1,10 +1,9 @@
 using System.Buffers;
-using Dcp.Server.Statements;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Collects the body of a Parse or a Query that is longer than a client's input holds. The buffer grows as data
+/// Collects the body of a Parse, Bind or Query that is longer than a client's input holds. The buffer grows as data
 /// arrives.
 /// </summary>
 internal sealed class LongText(int length)
@@ -13,12 +12,6 @@ internal sealed class LongText(int length)
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, First));
     private int _filled;
-
-    /// <summary>
-    /// An unnamed Parse is collected too, so that another server can receive it later, unless it is too long for that.
-    /// </summary>
-    internal static bool Takes(ReadOnlySpan<byte> name, int length, bool hasServer) =>
-        !name.IsEmpty || (hasServer && length <= StatementLimits.Longest);
 
     internal bool IsWhole => _filled == length;
 

@@ -32,6 +32,20 @@ internal readonly ref struct StatementHead
         (FrontendCode)type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe or FrontendCode.Close;
 
     /// <summary>
+    /// The input ends within a request that it can hold whole. That waits for its rest, so that its effect does not
+    /// depend on how its bytes arrive.
+    /// </summary>
+    /// <param name="maxLength">The limit of a message. A longer one is refused at once.</param>
+    internal static bool IsIncomplete(ReadOnlySpan<byte> input, int maxLength)
+    {
+        var length =
+            input.Length < MessageScanner.HeaderSize ? input.Length : BinaryPrimitives.ReadInt32BigEndian(input[1..]);
+        return length >= input.Length
+            && length <= Math.Min(maxLength, Longest)
+            && (IsIn(input[0]) || Gearbox.Reads(input[0]) || input[0] == (byte)FrontendCode.Execute);
+    }
+
+    /// <summary>
     /// Reads the names from the part of the body that has arrived. False if there are none, or not enough has arrived.
     /// </summary>
     internal static bool TryRead(FrontendCode type, ReadOnlySpan<byte> body, out StatementHead head)
@@ -61,6 +75,32 @@ internal readonly ref struct StatementHead
             IsPortal = start == 1 && type != FrontendCode.Bind && body[0] != (byte)ObjectKind.Statement,
         };
         return true;
+    }
+
+    /// <summary>Writes a whole message with this name for its statement.</summary>
+    internal void Write(Connection output, FrontendCode type, ReadOnlySpan<byte> body, ReadOnlySpan<byte> name) =>
+        output.Write(body[WriteRenamed(output, type, 4 + body.Length, body, name)..]);
+
+    /// <summary>
+    /// Writes a message up to the end of its statement's name, with this name instead. Returns the number of the body's
+    /// bytes that this replaces.
+    /// </summary>
+    /// <param name="length">The length in the message's header.</param>
+    internal int WriteRenamed(
+        Connection output,
+        FrontendCode type,
+        int length,
+        ReadOnlySpan<byte> body,
+        ReadOnlySpan<byte> name
+    )
+    {
+        Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
+        header[0] = (byte)type;
+        BinaryPrimitives.WriteInt32BigEndian(header[1..], length - Name.Length + name.Length);
+        output.Write(header);
+        output.Write(body[..NameStart]);
+        output.Write(name);
+        return NameEnd - 1;
     }
 
     /// <summary>Writes a Parse in pieces, so that a long one needs no contiguous memory.</summary>

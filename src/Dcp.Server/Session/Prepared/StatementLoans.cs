@@ -72,6 +72,7 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
             if (!IsLent(mention.Name))
                 _lent.Add(mention.Name);
             session.Counters.ServerParses++;
+            var earlier = mention.Prepares ? null : session.Statements!.On(server).Rewind(named);
             StatementHead.WriteParse(
                 server.Connection!,
                 mention.Name,
@@ -85,6 +86,7 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
                     Rewording = rewording,
                 }
             );
+            earlier?.End();
         }
     }
 
@@ -101,6 +103,8 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
             takesAll |= facts.Has(TextTraits.TakesAll);
         }
 
+        if (takesAll)
+            session.Lease.Server!.Statements.Doubt();
         return takesAll;
     }
 

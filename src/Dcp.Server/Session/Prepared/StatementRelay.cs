@@ -45,9 +45,21 @@ internal sealed class StatementRelay(ClientSession session)
 
     private void See(in TextFacts facts, ReadOnlySpan<byte> bind)
     {
-        if (facts.Details is not null)
-            (facts.Has(TextTraits.Ordinary) && !facts.Has(TextTraits.Data) ? _scope : Scope)?.See(facts, bind);
+        if (facts.Details is null && facts.All == StateEffects.None)
+            return;
+        (facts.Has(TextTraits.Ordinary) && !facts.Has(TextTraits.Data) ? _scope : Scope)?.See(facts, bind);
+
+        // No command tag confirms a DEALLOCATE ALL in a function, or one that ends a query whose commit fails.
+        var mayDeallocate = (facts.All & StateEffects.Deallocates) != 0 || facts.Has(TextTraits.TakesAll);
+        if (mayDeallocate && facts.Details?.Deallocates is null)
+            session.Lease.Server?.Statements.Doubt();
+
+        // A new function or table may hide the one that a prepared statement uses.
+        if (facts.Details is { Changes.Length: > 0 } && !facts.Has(TextTraits.Data | TextTraits.Routine))
+            session.Host.Statements.SchemaChanged();
     }
+
+    internal StatementPreparer On(ServerConnection server) => new(session, Scope, server);
 
     internal void TransactionOver() => _scope?.TransactionOver();
 
@@ -72,7 +84,12 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>The statement that the last bound portal deallocates.</summary>
     internal ClientStatement? BoundDeallocates { get; private set; }
 
-    internal void SchemaChanged() => session.Host.Statements.SchemaChanged();
+    /// <summary>Notes an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
+    internal void SchemaChanged()
+    {
+        if (session.FollowedState is null)
+            session.Host.Statements.SchemaChanged();
+    }
 
     /// <summary>
     /// The replacement for a message depends on an earlier one that the server has not answered. Only a Parse needs
@@ -103,7 +120,7 @@ internal sealed class StatementRelay(ClientSession session)
             return true;
         if (IsUnsettled(server, type, name, afterName))
             return true;
-        return type == FrontendCode.Bind && AwaitsShape(server, name);
+        return IsCompared(server, type, name) && AwaitsShape(server, name);
     }
 
     private bool IsUnsettled(
@@ -116,15 +133,28 @@ internal sealed class StatementRelay(ClientSession session)
         var replies = server.Replies;
         if (name.IsEmpty)
             return type != FrontendCode.Parse && replies.IsUnnamedUnsettled;
+        if (!replies.HasEarlier)
+            return false;
+        var named = type is FrontendCode.Bind or FrontendCode.Describe ? Mine.Find(name) : null;
+        var isPresent = named is not null && On(server).Find(named) is not null;
+
+        // If the transaction has failed, the server could not replace its copy.
+        if (named is not null && !isPresent && server.Statements.Has(named.Statement))
+            return true;
         if (!replies.IsUnsettled(default, null, any: true))
             return false;
-        var statement = type == FrontendCode.Parse ? Scope.Intern(afterName) : Mine.Find(name)?.Statement;
+        var statement = type == FrontendCode.Parse ? Scope.Intern(afterName) : named?.Statement;
         var evicts =
             statement is not null
-            && !server.Statements.Has(statement)
+            && !isPresent
             && server.Statements.Count >= session.Host.Settings.MaxPreparedStatements;
         return replies.IsUnsettled(name, statement, evicts);
     }
+
+    /// <summary>The message fails if the statement's columns are no longer those that the client prepared.</summary>
+    private bool IsCompared(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name) =>
+        type == FrontendCode.Bind
+        || (type == FrontendCode.Describe && Mine.Find(name) is { } named && On(server).HasFixedShape(named));
 
     /// <summary>
     /// True if the server has to describe the statement before it runs it for the first time. The client already knows
@@ -133,63 +163,61 @@ internal sealed class StatementRelay(ClientSession session)
     private bool AwaitsShape(ServerConnection server, ReadOnlySpan<byte> name)
     {
         var named = name.IsEmpty ? null : Mine.Find(name);
-        var told = name.IsEmpty ? Mine.UnnamedShape : named?.Shape ?? ResultShape.Unknown;
-        if (told == ResultShape.Unknown || ShapeAt(server, named) != ResultShape.Unknown)
+        var isNeeded = name.IsEmpty
+            ? Mine.UnnamedShape != ResultShape.Unknown && UnnamedShapeAt(server) == ResultShape.Unknown
+            : named is not null && Loans?.IsShown(name) != true && On(server).NeedsDescription(named);
+        if (!isNeeded || !Mine.HasAll(MentionsOf(name)))
             return false;
-        if (server.Replies.IsAskedToDescribe)
-            return true;
-        var mentions = MentionsOf(name);
-        if (!Mine.HasAll(mentions))
-            return false;
-        Lend(server, mentions);
-        if (named is null)
-            EnsureUnnamed(server);
-        var serverName = named is null ? [] : Ensure(server, named);
-        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, serverName);
+        if (!server.Replies.IsAskedToDescribe)
+        {
+            Lend(server, MentionsOf(name));
+            if (named is null)
+                DescribeUnnamed(server);
+            else
+                On(server).Describe(On(server).Ensure(named));
+        }
+
+        FrontendMessages.WriteFlush(server.Connection!);
+        return true;
+    }
+
+    private void DescribeUnnamed(ServerConnection server)
+    {
+        EnsureUnnamed(server);
+        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
         server.Replies.Sent(
             new PendingRequest
             {
                 Request = Request.Describe,
                 IsHidden = true,
-                Statement = named?.Statement,
-                IsOfUnnamed = named is null,
+                IsOfUnnamed = true,
             }
         );
-        FrontendMessages.WriteFlush(server.Connection!);
-        return true;
     }
 
     /// <summary>
-    /// The server's columns for the statement differ from those that the client was told. That is an error, as it would
+    /// The server's columns for the statement differ from those that the client prepared. That is an error, as it would
     /// be on a single server.
     /// </summary>
-    internal bool IsChanged(ServerConnection server, ReadOnlySpan<byte> name)
+    internal bool IsChanged(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
     {
-        var named = name.IsEmpty ? null : Mine.Find(name);
-        var told = name.IsEmpty ? Mine.UnnamedShape : named?.Shape ?? ResultShape.Unknown;
-        if (told == ResultShape.Unknown || ShapeAt(server, named) == told || !Mine.HasAll(MentionsOf(name)))
+        if (!IsCompared(server, type, name))
             return false;
-        if (named is not null)
-            named.Statement.IsRetired = true;
-        return true;
+        if (name.IsEmpty)
+            return !ResultShape.Matches(Mine.UnnamedShape, UnnamedShapeAt(server)) && Mine.HasAll(MentionsOf(name));
+        return Mine.Find(name) is { } named && Mine.HasAll(named.Statement.Mentions) && On(server).IsChanged(named);
     }
 
-    private long ShapeAt(ServerConnection server, ClientStatement? named)
-    {
-        if (named is not null)
-            return server.Statements.ShapeOf(named.Statement);
-        return server.Statements.HasUnnamedOf(Mine) ? server.Statements.UnnamedShape : ResultShape.Unknown;
-    }
+    private long UnnamedShapeAt(ServerConnection server) =>
+        server.Statements.HasUnnamedOf(Mine) ? server.Statements.UnnamedShape : ResultShape.Unknown;
 
     /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
     internal bool IsReady(ServerConnection server, ClientStatement named) =>
-        Loans is null
-        && server.Statements.Has(named.Statement)
-        && (named.Shape == ResultShape.Unknown || named.Shape == server.Statements.ShapeOf(named.Statement));
+        Loans is null && On(server).Accepted(named) is { } copy && ResultShape.Matches(named.Shape, copy.Shape);
 
-    /// <summary>The server already has the statement that a client is about to prepare.</summary>
+    /// <summary>The client is about to prepare a statement, and will get a copy that the server already has.</summary>
     internal bool IsAt(ServerConnection server, ReadOnlySpan<byte> afterName) =>
-        server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
+        session.FollowedState is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
 
     /// <summary>The error for a statement that is refused; null for all others.</summary>
     internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql, in TextFacts facts) =>
@@ -202,9 +230,7 @@ internal sealed class StatementRelay(ClientSession session)
     internal void Parse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
         session.Counters.ClientParses++;
-        var statement = Scope.Intern(afterName);
-
-        ClientStatement named = new(Mine, name.ToArray(), statement, session.Gears.Rules);
+        var named = Scope.Prepare(Mine, name, afterName);
         if (Mine.Find(name) is not null)
         {
             ParseAgain(server, named, afterName);
@@ -218,11 +244,11 @@ internal sealed class StatementRelay(ClientSession session)
             Send(server, name, afterName);
             server.Replies.Sent(new PendingRequest { Request = Request.Parse, Named = named });
             StatementLoans.Close(server, name);
-            Ensure(server, statement);
+            On(server).Ensure(named);
             return;
         }
 
-        Lend(server, statement.Mentions);
+        Lend(server, named.Statement.Mentions);
         if (Loans is { View: StatementViewState.InUse })
         {
             Loans.Show(named.Name);
@@ -231,45 +257,14 @@ internal sealed class StatementRelay(ClientSession session)
             return;
         }
 
-        if (server.Statements.Has(statement))
-        {
-            if (server.Replies.IsCalm)
-            {
-                server.Statements.Use(statement);
-                server.Replies.Sent(
-                    new PendingRequest
-                    {
-                        Request = Request.Parse,
-                        IsMade = true,
-                        Named = named,
-                    }
-                );
-                return;
-            }
-
-            // A new statement might fail now, so the server has to prepare it again.
-            server.Statements.Remove(statement);
-            server.CloseStatement(statement);
-        }
-
-        server.CloseOldestStatements(session.Host.Settings.MaxPreparedStatements);
-        server.Statements.Add(statement);
-        Send(server, statement.ServerName, afterName);
-        server.Replies.Sent(
-            new PendingRequest
-            {
-                Request = Request.Parse,
-                Statement = statement,
-                Named = named,
-            }
-        );
+        On(server).Parse(named);
     }
 
     /// <summary>Handles a Parse for a name in use, so that the error is the server's own.</summary>
     private void ParseAgain(ServerConnection server, ClientStatement named, ReadOnlySpan<byte> afterName)
     {
         session.Host.Log.StatementExists(session.LogName, named.Name);
-        Ensure(server, Statement.Duplicate);
+        On(server).Ensure(Statement.Duplicate);
         Send(server, Statement.Duplicate.ServerName, afterName);
         server.Replies.Sent(
             new PendingRequest
@@ -290,7 +285,7 @@ internal sealed class StatementRelay(ClientSession session)
     {
         if (Mine.Find(name) is not { } named)
             return false;
-        Ensure(server, Statement.Duplicate);
+        On(server).Ensure(Statement.Duplicate);
         FrontendMessages.WriteQuery(server.Connection!, Deallocation.OfDuplicate);
         Mine.ForgetUnnamed();
         server.Replies.Sent(
@@ -406,22 +401,27 @@ internal sealed class StatementRelay(ClientSession session)
         if (request == Request.Bind)
         {
             BoundTakesAll = facts.Has(TextTraits.TakesAll);
-            session.FollowedState?.Ran(facts, bind, isBound: true);
             Run(server, named.Statement.Mentions);
         }
 
-        var serverName = Ensure(server, named);
+        // The statement's own effects come after its Parse.
+        var copy = Loans?.IsShown(named.Name) == true ? null : On(server).Ensure(named);
         if (request == Request.Bind)
+        {
+            session.FollowedState?.Ran(facts, bind, isBound: true);
             See(facts, bind);
+        }
+
         server.Replies.Sent(
             new PendingRequest
             {
                 Request = request,
                 Statement = named.Statement,
+                Copy = copy,
                 Named = named,
             }
         );
-        return serverName;
+        return copy is null ? named.Name : named.Statement.ServerName;
     }
 
     private void UseUnnamed(ServerConnection server, Request request, in TextFacts facts, ReadOnlySpan<byte> bind)
@@ -431,7 +431,7 @@ internal sealed class StatementRelay(ClientSession session)
             BoundTakesAll = facts.Has(TextTraits.TakesAll);
             BoundDeallocates = _deallocates;
             if (BoundDeallocates is not null)
-                Ensure(server, Statement.Duplicate);
+                On(server).Ensure(Statement.Duplicate);
 
             if (server.Replies.IsBatchOpen)
                 Mine.UsedAtOnce();
@@ -536,35 +536,6 @@ internal sealed class StatementRelay(ClientSession session)
         || (session.FollowedState is { Seen: var seen } && (seen & StateEffects.Prepares) != 0);
 
     internal StatementLoans MakeLoans() => Loans ??= new StatementLoans(session, Mine);
-
-    /// <summary>Makes sure that the server has the client's statement, and returns its name there.</summary>
-    private byte[] Ensure(ServerConnection server, ClientStatement named)
-    {
-        if (Loans?.IsShown(named.Name) == true)
-            return named.Name;
-        // A statement that is prepared now is read with the present settings, not with those at the client's Parse.
-        if (!server.Statements.Has(named.Statement) && Scope.Differs(named.Statement))
-            named.Statement = Scope.Intern(named.Statement.Body);
-        Ensure(server, named.Statement);
-        return named.Statement.ServerName;
-    }
-
-    private void Ensure(ServerConnection server, Statement statement)
-    {
-        if (server.Statements.Use(statement))
-            return;
-        server.CloseOldestStatements(session.Host.Settings.MaxPreparedStatements);
-        server.Statements.Add(statement);
-        Send(server, statement.ServerName, statement.Body);
-        server.Replies.Sent(
-            new PendingRequest
-            {
-                Request = Request.Parse,
-                IsHidden = true,
-                Statement = statement,
-            }
-        );
-    }
 
     private void EnsureUnnamed(ServerConnection server)
     {

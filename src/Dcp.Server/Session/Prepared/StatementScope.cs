@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Statements;
@@ -7,81 +5,119 @@ using Dcp.Server.Statements;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The settings that decide how the client's session reads a text that it prepares. The same text means another table
-/// with another search_path, and another moment in another time zone. So clients share a prepared statement only if all
-/// settings that matter for its text are the same. One for each client.
+/// Decides which statements a client shares with others. The same text means another table with another search_path,
+/// and another moment in another time zone. So clients share a statement only if all settings that matter for its text
+/// are known and the same. One for each client.
 /// </summary>
 internal sealed class StatementScope(ClientSession session)
 {
-    private static readonly SearchValues<byte> s_literal = SearchValues.Create("'$"u8);
+    private ParseSettings _present = ParseSettings.Defaults;
 
-    /// <summary>
-    /// The settings from which the next two texts were made: for a statement without literals, and for one with.
-    /// </summary>
+    /// <summary>The parameters from which <see cref="_present"/> was made; null if it is out of date.</summary>
     private ParameterValues? _madeOf;
-    private string? _names;
-    private string? _literals;
 
-    /// <summary>The settings that hold until the end of the transaction (SET LOCAL).</summary>
+    /// <summary>The settings that the present transaction has changed.</summary>
     private ParameterValues _local = ParameterValues.Empty;
 
-    /// <summary>Not 0 if unknown settings hold until the end of the transaction. Nothing is shared then.</summary>
-    private long _unknown;
-    private long _lastUnknown;
+    /// <summary>One of them is a value for constants, and its statement may not have run yet.</summary>
+    private bool _isPending;
 
-    private bool HasLocal => _unknown != 0 || _local.Count > 0;
+    /// <summary>Unknown settings hold until the end of the transaction.</summary>
+    private bool _isUnknown;
 
-    /// <summary>
-    /// The settings as one text. Statements with the same text are the same if this is equal. Null if none is set that
-    /// matters.
-    /// </summary>
+    /// <summary>The <see cref="StatementTable.Now"/> of the client's first temporary object; 0 before it.</summary>
+    private long _temporarySince;
+
+    private StatementTable Table => session.Host.Statements;
+
+    /// <summary>The session's settings, as far as they are known.</summary>
+    internal ParseSettings Present
+    {
+        get
+        {
+            if (_isPending && session.Lease.Server is { Replies.IsBusy: false } server)
+                Confirm(server);
+            if (!ReferenceEquals(_madeOf, session.Parameters))
+                _present = _present.Updated(this, static (scope, name) => scope.ValueOf(name));
+            _madeOf = session.Parameters;
+            return _present;
+        }
+    }
+
+    /// <summary>The client may have temporary objects, which hide others of their name.</summary>
+    private bool MayHaveTemporary =>
+        session.FollowedState is { } state && ((state.Seen | state.Pins) & StateEffects.Temporary) != 0;
+
+    /// <summary>Creates the client's record of a statement that it prepares now.</summary>
     /// <param name="body">The part of Parse's body after the name.</param>
-    internal string? Of(ReadOnlySpan<byte> body)
+    internal ClientStatement Prepare(ClientStatements mine, ReadOnlySpan<byte> name, ReadOnlySpan<byte> body)
     {
-        if (!ReferenceEquals(_madeOf, session.Parameters))
-            Make();
-        var scope = HasLiteral(body) ? _literals : _names;
-        if (!Ascii.IsValid(body) && Value("client_encoding") is { } encoding)
-            scope = $"{scope};{encoding}";
-        if (_unknown != 0)
-            scope = $"{scope};{session.Id} {_unknown}";
-        return session.FollowedState is { ScopeChange: > 0 and var change } ? $"{scope} {session.Id} {change}" : scope;
+        var (rules, settings) = (session.Gears.Rules, Present);
+        var dependencies = ParseDependencyScan.Of(body, rules);
+        var statement = Intern(body, dependencies);
+        return new ClientStatement(mine, name.ToArray(), statement, rules)
+        {
+            Dependencies = dependencies,
+            ParsedWith = settings,
+            RunsWith = settings,
+            // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.
+            PreparedAt = session.FollowedState is null ? 0 : Table.Tick(),
+        };
     }
+
+    /// <summary>The statement that a Parse of this text would get now.</summary>
+    internal Statement Intern(ReadOnlySpan<byte> body) =>
+        Intern(body, ParseDependencyScan.Of(body, session.Gears.Rules));
 
     /// <summary>
-    /// The shared statement for this text. A text that mentions other statements is shared only within this client, as
-    /// the names are the client's own.
+    /// The client can run this copy. It must have been parsed after the client prepared the statement, because the
+    /// schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings of that
+    /// moment, so all clients that share it must have the same.
     /// </summary>
-    /// <inheritdoc cref="Of"/>
-    internal Statement Intern(ReadOnlySpan<byte> body)
+    internal bool Accepts(ClientStatement named, ServerStatement copy)
     {
-        var scope = Of(body);
-        var statement = session.Host.Statements.Intern(body, scope);
-        return statement.Mentions.Length == 0
-            ? statement
-            : session.Host.Statements.Intern(body, $"{scope} {session.Id}");
+        if (session.FollowedState is { } state && (state.Pins & StateEffects.Temporary) != 0)
+            NoteTemporary();
+        return copy.ParsedAt >= Math.Max(named.PreparedAt, _temporarySince)
+            && named.RunsWith is { } settings
+            && (
+                named.Dependencies == ParseDependencies.None
+                || named.Statement.IsPrivate
+                || (settings.Differences(Present) & ParseSettings.MaskOf(named.Dependencies)) == 0
+            );
     }
 
-    /// <summary>The statement was certainly prepared with other settings.</summary>
-    internal bool Differs(Statement statement) =>
-        _unknown == 0
-        && session.FollowedState is not { ScopeChange: > 0 }
-        && statement.Mentions.Length == 0
-        && Of(statement.Body) != statement.Scope;
+    /// <summary>Gives the client's name the statement that fits the session now.</summary>
+    /// <param name="body">The statement's text and parameter types.</param>
+    internal void Update(ClientStatement named, byte[] body)
+    {
+        // A statement from another process has only its text.
+        if (named.ParsedWith is null)
+            named.Dependencies = ParseDependencyScan.Of(body, session.Gears.Rules);
+        named.RunsWith = Present;
+        named.ParsedWith = named.ParsedWith?.After(named.RunsWith) ?? named.RunsWith;
+        var isKept = named.Statement.IsPrivate && ReferenceEquals(body, named.Statement.Body);
+        named.Statement = Shared(body, named.Dependencies, named.ParsedWith)
+            ?? (isKept ? named.Statement : Table.CreatePrivate(body));
+    }
 
     /// <summary>Notes a text that the client runs.</summary>
     /// <param name="bind">The body of the Bind with its parameters; empty if there is none.</param>
-    internal void See(in TextFacts facts, ReadOnlySpan<byte> bind = default)
+    internal void See(in TextFacts facts, ReadOnlySpan<byte> bind)
     {
+        // Any CREATE has the indirect effect, but it rarely creates a temporary object.
+        if (
+            ((facts.Has(TextTraits.Data | TextTraits.Routine) ? facts.All : facts.Effects) & StateEffects.Temporary)
+            != 0
+        )
+            NoteTemporary();
+
         foreach (var step in facts.Steps)
         {
-            if (step.Kind == StepKind.End)
-                TransactionOver();
-            else if (step.Kind is StepKind.Set or StepKind.Reset && step.IsLocal.TruthIn(bind) != false)
-                SetLocal(step, bind);
-            // It is unknown whether the earlier settings still hold.
-            else if (step.Kind is StepKind.Begin or StepKind.Rewind && HasLocal)
-                _unknown = ++_lastUnknown;
+            if (step.Kind is StepKind.Set or StepKind.Reset)
+                Set(step, bind);
+            else if (step.Kind is StepKind.End or StepKind.Rewind || (step.Kind == StepKind.Begin && _isPending))
+                ForgetLocal(step.Kind);
         }
     }
 
@@ -90,14 +126,44 @@ internal sealed class StatementScope(ClientSession session)
     /// </summary>
     internal void TransactionOver()
     {
-        if (!HasLocal)
-            return;
-        _local = ParameterValues.Empty;
-        _unknown = 0;
-        _madeOf = null;
+        if (_local.Count > 0)
+            (_local, _madeOf) = (ParameterValues.Empty, null);
+        _isUnknown = _isPending = false;
     }
 
-    private void SetLocal(in SessionStep step, ReadOnlySpan<byte> bind)
+    private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
+        (MayHaveTemporary ? null : Shared(body, dependencies, Present)) ?? Table.CreatePrivate(body);
+
+    /// <summary>The statement for all clients with these settings; null if the client needs one of its own.</summary>
+    private Statement? Shared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
+    {
+        var (mask, present) = (ParseSettings.MaskOf(dependencies), Present);
+        var isKnown = !_isUnknown && !_isPending && session.FollowedState is not { ScopeChange: > 0 };
+        // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
+        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !isKnown))
+            return null;
+
+        var key = present.Key(mask | present.OfNames);
+        var statement = Table.Intern(
+            body,
+            (parsedWith.Differences(present) & mask) == 0 ? key : $"{key} after {parsedWith.Key(mask)}"
+        );
+
+        // The names of other statements in a text are the client's own.
+        return statement.Mentions.Length == 0 ? statement : null;
+    }
+
+    /// <summary>
+    /// PostgreSQL analyzes all statements again after a session's first temporary object. On a server, another client
+    /// may have created the first.
+    /// </summary>
+    private void NoteTemporary()
+    {
+        if (_temporarySince == 0)
+            _temporarySince = Table.Tick();
+    }
+
+    private void Set(in SessionStep step, ReadOnlySpan<byte> bind)
     {
         var rules = session.Parameters.Rules;
         var name = step.Name.TextIn(bind, rules);
@@ -105,52 +171,35 @@ internal sealed class StatementScope(ClientSession session)
             return;
 
         if (name is not null && !step.IsUncertain && step.Value.TextIn(bind, rules) is { } value)
-            _local = _local.With(name, value);
-        else
-            _unknown = ++_lastUnknown;
-
-        _madeOf = null;
+            (_local, _madeOf) = (_local.With(name, value), null);
+        else if (name is null || !IsOfNames(name))
+            _isUnknown = true;
+        _isPending |= name is not null && !IsOfNames(name);
     }
 
-    private void Make()
+    /// <summary>Handles a statement after which the earlier settings may or may not hold.</summary>
+    private void ForgetLocal(StepKind kind)
     {
-        _madeOf = session.Parameters;
-        _names = Value(SettingNames.SearchPath);
-        // Without a value of its own the client has the database's search_path, which usually contains "$user".
-        if (_names?.Contains("$user", StringComparison.Ordinal) != false)
-            _names = Join(_names, SettingNames.OfUsers);
-        _names = Join(_names, SettingNames.OfNulls);
-        _literals = Join(_names, SettingNames.OfLiterals);
+        foreach (var (name, _) in _local.Items)
+            _isUnknown |= !IsOfNames(name);
+        if (kind != StepKind.Begin)
+            (_local, _madeOf) = (ParameterValues.Empty, null);
     }
 
-    private string? Join(string? text, string[] names)
+    /// <summary>Takes the values that the server has reported, because a SET may give only part of one.</summary>
+    private void Confirm(ServerConnection server)
     {
-        foreach (var name in names)
+        foreach (var (name, _) in _local.Items)
         {
-            if (Value(name) is { } value)
-                text = $"{text};{name}={value}";
+            if (server.IsReported(name) && server.Parameters[name] is { } value)
+                _local = _local.With(name, value);
         }
 
-        return text;
+        (_isPending, _madeOf) = (false, null);
     }
 
-    private string? Value(string name) => _local[name] ?? session.Parameters[name];
+    private string? ValueOf(string name) => _local[name] ?? session.Parameters[name];
 
-    /// <summary>
-    /// The text has a literal in quotes or dollar quotes. A dollar with a digit after it is a parameter.
-    /// </summary>
-    private static bool HasLiteral(ReadOnlySpan<byte> body)
-    {
-        while (body.IndexOfAny(s_literal) is >= 0 and var at)
-        {
-            if (
-                body[at] == '\''
-                || (body[at] == '$' && at + 1 < body.Length && body[at + 1] is < (byte)'0' or > (byte)'9')
-            )
-                return true;
-            body = body[(at + 1)..];
-        }
-
-        return false;
-    }
+    private static bool IsOfNames(string name) =>
+        SettingNames.Is(name, SettingNames.SearchPath) || ParameterValues.IsRole(name);
 }

@@ -36,8 +36,8 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
     /// <summary>The request of the present exchange has been sent, at least in part.</summary>
     private bool _hasBegun;
 
-    /// <summary>The part of a Parse that has arrived, if the Parse is longer than the input holds.</summary>
-    private LongText? _long;
+    /// <summary>The part of a Parse or Bind that has arrived, if it is longer than the input holds.</summary>
+    private LongMessage? _long;
 
     /// <summary>The client's error, after <see cref="RelayStep.Violation"/>.</summary>
     internal string? Violation { get; private set; }
@@ -74,7 +74,7 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
     {
         var type = (FrontendCode)(
             _headerHeld ? _scanner.Type
-            : _long is not null ? (byte)FrontendCode.Parse
+            : _long is not null ? (byte)_long.Type
             : client.Input[0]
         );
         _long?.Free();
@@ -102,13 +102,10 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
         bool isExchange = false
     )
     {
-        if (_long is not null)
-        {
-            var step = FinishLong(client, server, statements);
-            if (step != RelayStep.NeedInput || _long is not null)
-                return step;
-        }
+        if (_long?.Continue(client, server, statements, gears) is { } unsent)
+            return unsent == RelayStep.Violation ? Refuse(StatementLimits.TooMuch) : unsent;
 
+        _long = null;
         if (_headerHeld)
         {
             var step = Decide(_scanner.Type, default, server, statements, gears);
@@ -128,8 +125,10 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
             var rest = cursor.Rest;
             if (_scanner.AtBoundary && _refusing == Refusing.Nothing)
             {
+                if (gears is not null && StatementHead.IsIncomplete(rest, maxLength))
+                    break;
                 result = isExchange
-                    ? MayFollow(server!, gears, rest[0])
+                    ? MayFollow(server!, gears, rest[0], isAlone: cursor.Position == 0)
                     : GearOf(server, gears, rest, isAlone: cursor.Position == 0);
                 if (result != RelayStep.NeedInput || gears is { NeedsMore: true })
                     break;
@@ -160,6 +159,7 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
                 break;
         }
 
+        _hasBegun |= cursor.Position > 0;
         cursor.Flush();
         client.Consume(cursor.Position);
         return result;
@@ -184,13 +184,10 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
     /// Decides whether a message belongs to the request of an exchange, including the data of its COPY. Other requests
     /// wait.
     /// </summary>
-    private RelayStep MayFollow(ServerConnection server, Gearbox? gears, byte type)
+    private readonly RelayStep MayFollow(ServerConnection server, Gearbox? gears, byte type, bool isAlone)
     {
-        if (!_hasBegun)
-        {
-            _hasBegun = true;
+        if (!_hasBegun && isAlone)
             return RelayStep.NeedInput;
-        }
 
         gears?.Unread();
         var isPart =
@@ -321,6 +318,9 @@ internal partial struct ClientRelay(int maxLength, bool refusesQueries = false)
 
         gears?.Passes(request, body, _scanner.BodyLength, isFollowed: statements is not null);
         var facts = request == Request.Query && !body.IsEmpty && gears is not null ? gears.InFront(body) : default;
+        // A query that is too long to be read may deallocate statements without a command tag.
+        if (request == Request.Query && _scanner.BodyLength > Gearbox.LongestQuery)
+            server.Statements.Doubt();
         if (!facts.IsPlain && (request == Request.Query || statements is null))
             DatabaseCommand.See(server, request, body);
         Note(request, facts, server, statements);

@@ -36,7 +36,7 @@ internal sealed class RefusedRequest : Rewording
         Sent(server, Request.Parse, new RefusedRequest(refusal, SqlState.SyntaxError));
     }
 
-    /// <summary>Sends a Bind of a statement that no server has.</summary>
+    /// <summary>Replaces a Bind or Describe with a Bind of a statement that no server has.</summary>
     internal static void SendBind(ServerConnection server, ErrorFields refusal)
     {
         FrontendMessages.WriteBind(server.Connection!, "", "PGBOUNCER_refused", [], [], []);

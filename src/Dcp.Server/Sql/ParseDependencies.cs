@@ -1,0 +1,67 @@
+using System.Text;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>The things other than the schema that PostgreSQL builds into a statement when it parses the text.</summary>
+[Flags]
+internal enum ParseDependencies : byte
+{
+    None = 0,
+
+    /// <summary>The client's encoding, because the text is not ASCII.</summary>
+    Encoding = 1 << 0,
+
+    /// <summary><see cref="SettingNames.OfNulls"/>, because the text may compare a value with NULL.</summary>
+    Nulls = 1 << 1,
+
+    /// <summary><see cref="SettingNames.OfLiterals"/>, because the text has a string constant.</summary>
+    Literals = 1 << 2,
+
+    /// <summary>The time, because a constant may contain 'now', 'today' or a similar word.</summary>
+    Clock = 1 << 3,
+}
+
+/// <summary>Finds the <see cref="ParseDependencies"/> of a text.</summary>
+internal static class ParseDependencyScan
+{
+    /// <param name="sql">The part of a Parse's body after the name.</param>
+    internal static ParseDependencies Of(ReadOnlySpan<byte> sql, SqlRules rules)
+    {
+        var text = sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql;
+        var found = Ascii.IsValid(text) ? ParseDependencies.None : ParseDependencies.Encoding;
+        SqlReader reader = new(text, rules);
+        for (var isTest = false; reader.Read(); isTest = reader.Is("is"u8) || reader.Is("not"u8))
+        {
+            if (reader.Is("null"u8) && !isTest)
+                found |= ParseDependencies.Nulls;
+            else if (reader.IsText)
+                found |= ParseDependencies.Literals | (MayBeTime(reader) ? ParseDependencies.Clock : 0);
+        }
+
+        return found;
+    }
+
+    private static bool MayBeTime(scoped in SqlReader reader)
+    {
+        if (!reader.TryGetText(out var text))
+            return true;
+
+        var start = 0;
+        for (var i = 0; i <= text.Length; i++)
+        {
+            if (i < text.Length && char.IsAsciiLetter((char)text[i]))
+                continue;
+            if (IsTime(text[start..i]))
+                return true;
+            start = i + 1;
+        }
+
+        return false;
+    }
+
+    private static bool IsTime(ReadOnlySpan<byte> word) =>
+        Ascii.EqualsIgnoreCase(word, "now"u8)
+        || Ascii.EqualsIgnoreCase(word, "today"u8)
+        || Ascii.EqualsIgnoreCase(word, "tomorrow"u8)
+        || Ascii.EqualsIgnoreCase(word, "yesterday"u8);
+}
