@@ -378,6 +378,6 @@ internal sealed partial class Pool
             (_steering ??= new PoolSteering(bounds)).Look(this, bounds);
         else
             _steering = null;
-        UnderLock(state => state.Steer(_steering?.Size ?? 0, _steering?.Ceiling ?? 0));
+        UnderLock(state => state.Steer(_steering?.Size ?? 0, _steering?.Ceiling ?? 0, Terms.Overflow));
     }
 }

@@ -80,8 +80,8 @@ internal sealed partial class PoolState
     /// <param name="size">Limit of servers in use.</param>
     /// <param name="ceiling">Limit of open servers. With one limit for all sizes that are tried, no server is opened or
     /// closed for a try.</param>
-    internal void Steer(int size, int ceiling) =>
-        (_mostInUse, _mostOpen) = size > 0 ? (size, ceiling) : (0, _settings.PoolSize);
+    internal void Steer(int size, int ceiling, int overflow = 0) =>
+        (_mostInUse, _mostOpen) = size > 0 ? (size + overflow, ceiling + overflow) : (0, _settings.PoolSize + overflow);
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
     internal int Waiting => _waiting.Count + _waiting.CountOwn;
@@ -297,8 +297,8 @@ internal sealed partial class PoolState
     internal PoolDecision LoginFailed(LoginFailed failure, TimeSpan longestPause, long now)
     {
         var pause = _logins.Failed(failure, longestPause, now);
-        var step = failure.Away || HasLiveServer ? PoolStep.Wait : PoolStep.Fail;
-        return new PoolDecision(step, PoolReason.LoginPause) { Pause = pause };
+        var fails = !failure.Away && !HasLiveServer && _logins.TryReport(failure, _settings.ServerLoginRetry, now);
+        return new PoolDecision(fails ? PoolStep.Fail : PoolStep.Wait, PoolReason.LoginPause) { Pause = pause };
     }
 
     /// <summary>Forgets failed logins, because the host or login has changed.</summary>

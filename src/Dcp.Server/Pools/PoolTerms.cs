@@ -55,6 +55,13 @@ internal sealed class PoolTerms(Pool pool) : IPoolTerms
     /// <summary>The pool's record at shared limits.</summary>
     internal PlaceHistory History { get; } = new(pool.Set.Turns);
 
+    /// <summary>The number of servers allowed beyond the pool's size (pinned_overflow). On the first reactor.</summary>
+    internal int Overflow
+    {
+        get => pool.Settings.PoolSize > 0 ? field : 0;
+        set;
+    }
+
     public bool IsPaused => pool.Database.IsPaused || pool.Set.AllPaused;
 
     public int Minimum =>

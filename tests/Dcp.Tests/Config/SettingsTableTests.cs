@@ -107,6 +107,7 @@ public sealed class SettingsTableTests
             "peer_key_file",
             "peer_port",
             "pinned_idle_timeout",
+            "pinned_overflow",
             "queue_timeout",
             "reactors",
             "retry_serialization",

@@ -37,6 +37,8 @@ public sealed partial record PoolerSettings
     public int MaxPreparedStatements { get; init; }
     public TransactionState TransactionState { get; init; } = TransactionState.Follow;
 
+    public bool PinnedOverflow { get; init; }
+
     public bool ServerCleanAlways { get; init; }
 
     public TimeSpan ServerAuditDelay { get; init; }
@@ -288,6 +290,13 @@ internal static class PoolSettings
             (s, v) => s with { TransactionState = v },
             "How transaction pooling handles session state. See docs/transaction-pooling.md."
         ).PerDatabaseAndUser(),
+        new SwitchSetting(
+            "pinned_overflow = 1",
+            s => s.PinnedOverflow,
+            (s, v) => s with { PinnedOverflow = v },
+            "Opens server connections beyond the pool size in place of pinned ones, while half of the database's "
+                + "connections are free. See docs/transaction-pooling.md."
+        ),
         new SwitchSetting(
             "server_clean_always = 0",
             s => s.ServerCleanAlways,
