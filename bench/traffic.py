@@ -66,12 +66,21 @@ class Cost:
 
 class Incident:
     def __init__(self, name, defaults, story, *loads, seconds=14, warmup=2, pool_size=8, pool_mode="transaction", entry="",
-                 setup=(), postgres=None, round_trip=0, down=None, capacity=None, cost=None):
-        """Requests during the warmup do not count. `down` has the times at which the database stops and starts."""
+                 setup=(), postgres=None, round_trip=0, down=None, capacity=None, cost=None, known_loss=None):
+        """Times are in seconds, and requests during the warmup do not count.
+
+        entry       further keys of the pooler's database entry
+        setup       statements that create the schema
+        postgres    the database's settings
+        round_trip  the delay between pooler and database
+        down        the times at which the database stops and starts
+        capacity    requests per second that the pool can answer, of which dcp must reach 90 %
+        known_loss  the guarantee for which dcp accepts a loss
+        """
         self.name, self.defaults, self.story, self.loads = name, defaults, story, loads
         self.seconds, self.warmup, self.pool_size, self.pool_mode, self.entry = seconds, warmup, pool_size, pool_mode, entry
         self.setup, self.postgres, self.round_trip, self.down = setup, postgres or {}, round_trip, down
-        self.capacity, self.cost = capacity, cost
+        self.capacity, self.cost, self.known_loss = capacity, cost, known_loss
 
 
 @dataclasses.dataclass
@@ -259,7 +268,7 @@ def start_pooler(kind, program, incident, directory, database_port):
     pathlib.Path(directory, "pooler.ini").write_text(
         f"[databases]\n* = host=127.0.0.1 port={database_port} {incident.entry}\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_file = {directory}/users\nmax_client_conn = 2000\n"
-        f"pool_mode = {incident.pool_mode}\ndefault_pool_size = {incident.pool_size}\nignore_startup_parameters = extra_float_digits\n")
+        f"pool_mode = {incident.pool_mode}\ndefault_pool_size = {incident.pool_size}\nignore_startup_parameters = extra_float_digits\nadmin_users = {USER}\n")
     command = [program, *(["serve"] if kind == "dcp" else []), f"{directory}/pooler.ini"]
     return Server(command, port, f"{directory}/pooler.log", as_postgres=kind != "dcp")
 
