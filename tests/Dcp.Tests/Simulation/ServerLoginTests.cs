@@ -85,6 +85,32 @@ public sealed class ServerLoginTests
     }
 
     [Theory]
+    [InlineData("53300", "sorry, too many clients already")]
+    [InlineData("57P03", "the database system is starting up")]
+    public async Task A_transient_login_error_reaches_applications_only_after_server_login_retry(
+        string sqlState,
+        string message
+    )
+    {
+        await using var world = World.Start("server_login_retry = 15");
+        world.Database.Refusal = ErrorFields.Fatal(sqlState, message);
+        var (psql, application) = (world.Join(parameters: ("application_name", "psql")), world.Join());
+        world.AdvanceSeconds(0.5);
+        Assert.Equal((sqlState, message), (psql.Fatal?.SqlState, psql.Fatal?.Message));
+        world.AdvanceSeconds(14);
+        Assert.False(application.IsClosed);
+        world.AdvanceSeconds(1.5);
+        Assert.Equal((sqlState, message), (application.Fatal?.SqlState, application.Fatal?.Message));
+
+        var later = world.Join();
+        world.AdvanceSeconds(13);
+        world.Database.Refusal = null;
+        world.AdvanceSeconds(1.1);
+        Assert.Equal("in", later.Ask("echo in").Row);
+        world.AssertClean();
+    }
+
+    [Theory]
     [InlineData(LoginBehaviour.Close)]
     [InlineData(LoginBehaviour.Garbage)]
     public async Task Clients_in_login_get_an_error_when_a_server_login_breaks_off(object behaviour)
