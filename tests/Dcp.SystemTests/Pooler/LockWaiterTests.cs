@@ -9,7 +9,7 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
     public async Task A_client_that_gets_no_server_learns_that_waiters_for_a_lock_have_them()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pinned_overflow", 0));
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var holder = await pooler.ConnectAsync(database);
         await using var one = await pooler.ConnectAsync(database);

@@ -287,6 +287,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
                 postgres.Server,
                 [
                     ("default_pool_size", 1),
+                    ("pinned_overflow", 0),
                     .. settings.Any(setting => setting.Item1 == "transaction_state")
                         ? []
                         : new (string, object)[] { ("transaction_state", "follow") },
