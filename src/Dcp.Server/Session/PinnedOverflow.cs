@@ -84,7 +84,7 @@ internal sealed class PinnedOverflow(SessionHost host)
     {
         // Permission for servers that were not opened lapses, because the database may have filled up since.
         var (before, open) = (pool.Terms.Overflow, pool.UnderLock(static state => state.Servers.Count()));
-        var overflow = Math.Clamp(open - pool.Settings.PoolSize, 0, Math.Min(before, pinned));
+        var overflow = Math.Clamp(open - pool.Size, 0, Math.Min(before, pinned));
         if (pinned > overflow && open >= pool.Size + overflow && pool.HasWaiters)
             overflow += await RequestAsync(pool, pinned - overflow, isFirst: before == 0);
         if (overflow == before)
