@@ -9,13 +9,10 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class Listings
 {
-    /// <summary>Limit of notes of each kind. When it is reached, all are forgotten.</summary>
+    /// <summary>Limit of notes. When it is reached, all are forgotten.</summary>
     private const int Most = 2000;
 
     private readonly ConcurrentDictionary<(string Why, string Hash), ParameterValues> _hashes = new();
-
-    /// <summary>The default of each setting; null for one that sessions of this pool have really set.</summary>
-    private readonly ConcurrentDictionary<string, string?> _defaults = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The settings that loaded modules define, which a hash has to include.</summary>
     internal string[] OfModules { get; private set; } = [];
@@ -43,23 +40,5 @@ internal sealed class Listings
         string[] all = [.. OfModules.Union(names, StringComparer.OrdinalIgnoreCase)];
         if (all.Length != OfModules.Length && all.Length <= Most)
             OfModules = all;
-    }
-
-    /// <summary>
-    /// Tells from a value whether the session has set it; null if only a list can. A default must not be taken for the
-    /// client's own, because its user may not be allowed to set that again.
-    /// </summary>
-    internal bool? IsSet(string name, string value) =>
-        !_defaults.TryGetValue(name, out var usual) ? null
-        : usual is null ? true
-        : usual == value ? false
-        : null;
-
-    internal void AddValue(string name, string value, bool isSet)
-    {
-        if (_defaults.Count >= Most)
-            _defaults.Clear();
-
-        _defaults[name] = isSet ? null : value;
     }
 }

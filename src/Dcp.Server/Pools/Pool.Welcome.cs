@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Dcp.Server.Sql;
 
 namespace Dcp.Server.Pools;
 
@@ -12,22 +13,25 @@ internal sealed partial class Pool
 
     private const string Name = "application_name";
 
-    private readonly ConcurrentDictionary<string, (ParameterValues Parameters, string? Superuser)> _remembered = new();
+    private readonly ConcurrentDictionary<string, ParameterValues> _remembered = new();
     private readonly RequestedParameters?[] _lately = new RequestedParameters?[16];
     private int _nextLately;
     private volatile IReadOnlyList<KeyValuePair<string, string>> _welcome = [];
-    private volatile ParameterValues _initial = ParameterValues.Empty;
 
     /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Welcome => _welcome;
 
-    /// <summary>The settings among them that connect_query has made. Any thread.</summary>
+    /// <inheritdoc cref="ServerConnection.Own"/>
     internal ParameterValues Own { get; private set; } = ParameterValues.Empty;
 
-    /// <summary>
-    /// The parameters of a server that no client has changed; empty before the first login. Any thread.
-    /// </summary>
-    internal ParameterValues Initial => _initial;
+    /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
+    internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
+
+    /// <summary>Custom settings for which a server's loaded library has rejected a client's value. Any thread.</summary>
+    internal ParameterValues Rejected { get; set; } = ParameterValues.Empty;
+
+    /// <summary>Null until a client has asked for a sequence value in a later transaction. Any thread.</summary>
+    internal SequenceReaders? SequenceReaders { get; set; }
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'
@@ -45,72 +49,75 @@ internal sealed partial class Pool
     internal void ForgetWelcome()
     {
         _welcome = [];
-        _initial = ParameterValues.Empty;
-        _remembered.Clear();
+        ForgetRequests();
     }
 
-    /// <summary>
-    /// Notes the parameters of a server that has logged in. Returns the object to keep for them, as equal sets share
-    /// one. Any thread.
-    /// </summary>
-    internal ParameterValues LoggedIn(
-        IReadOnlyList<KeyValuePair<string, string>> welcome,
-        ParameterValues own,
-        ParameterValues parameters
-    )
+    /// <summary>Notes the parameters of a server that has logged in. Equal sets share one object. Any thread.</summary>
+    internal void Learn(ServerConnection server)
     {
-        Own = own;
-        var kept = Initial is var known && known.Matches(parameters) ? known : parameters;
-        // If the database was reconfigured, the remembered parameters rest on an old default.
-        if (!ReferenceEquals(kept, known))
-            _remembered.Clear();
-        (_initial, _welcome) = (kept, welcome);
-        return kept;
-    }
-
-    /// <summary>
-    /// The parameters for a client with these startup parameters, if a server has been asked before. Any thread.
-    /// </summary>
-    /// <param name="requested">The startup parameters other than user and database.</param>
-    /// <param name="parameters">The client's parameters after the login.</param>
-    /// <param name="superuser">The value of is_superuser, if the client asked for a role; otherwise null.</param>
-    internal bool TryWelcome(
-        IReadOnlyList<KeyValuePair<string, string>> requested,
-        out ParameterValues parameters,
-        out string? superuser
-    )
-    {
-        superuser = null;
-        parameters = Initial;
-        if (Welcome.Count == 0 || Database.Outage.IsGivenUp(Set))
-            return false;
-        if (requested.Count == 0)
-            return true;
-        if (!_remembered.TryGetValue(Key(requested), out var remembered))
-            return false;
-        (parameters, superuser) = remembered;
-        foreach (var (name, value) in requested)
+        if (!Own.Matches(server.Own))
         {
-            // application_name may have any value and often differs between clients, so it is not part of the key.
-            if (IsName(name))
-                parameters = parameters.With(name, value);
+            Own = server.Own;
+            ForgetRequests();
         }
 
-        return true;
+        LearnDefaults(server.Defaults.Reported);
+        _welcome = server.Welcome;
     }
 
-    internal void Remember(
-        IReadOnlyList<KeyValuePair<string, string>> requested,
-        ParameterValues parameters,
-        string? superuser
-    )
+    /// <summary>Any thread.</summary>
+    internal void LearnDefaults(ParameterValues defaults)
     {
-        if (_remembered.Count >= MaxRemembered)
+        if (Defaults.Matches(defaults))
             return;
-        _remembered[Key(requested)] = (
-            Initial[Name] is { } initial ? parameters.With(Name, initial) : parameters,
-            superuser
+
+        Defaults = defaults;
+        ForgetRequests();
+    }
+
+    /// <summary>The session of a client with these startup parameters; null if a server has to try them. Any thread.</summary>
+    /// <param name="requested">The startup parameters other than user and database.</param>
+    internal RequestedParameters? FindWelcome(IReadOnlyList<KeyValuePair<string, string>> requested)
+    {
+        if (Welcome.Count == 0 || Database.Outage.IsGivenUp(Set))
+            return null;
+
+        string? application = null;
+        for (var i = 0; i < requested.Count; i++)
+        {
+            if (Database.Effects.Names.IsCheckedPerSession(requested[i].Key))
+                return null;
+
+            application = IsName(requested[i].Key) ? requested[i].Value : application;
+        }
+
+        // Clients of one application have the same parameters, and keep them only once.
+        foreach (var known in _lately)
+        {
+            if (known is not null && known.IsOf(requested) && ReferenceEquals(known.Defaults, Defaults))
+                return known;
+        }
+
+        var overrides = Own;
+        if (requested.Count > 0 && !_remembered.TryGetValue(Key(requested), out overrides))
+            return null;
+
+        // application_name may have any value and often differs between clients, so it is not part of the key.
+        RequestedParameters request = new(
+            [.. requested],
+            application is null ? overrides : overrides.With(Name, application),
+            Defaults
         );
+        return _lately[(uint)Interlocked.Increment(ref _nextLately) % _lately.Length] = request;
+    }
+
+    /// <summary>Remembers the overrides that a server has made of startup parameters. Any thread.</summary>
+    internal void Remember(RequestedParameters request)
+    {
+        if (_remembered.Count < MaxRemembered && Welcome.Count > 0)
+            _remembered[Key(request.Requested)] = Own[Name] is { } own
+                ? request.Overrides.With(Name, own)
+                : request.Overrides.Without(Name);
     }
 
     /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
@@ -122,28 +129,14 @@ internal sealed partial class Pool
         Set.Log.IsCockroach(Database.Name);
     }
 
-    /// <summary>
-    /// The shared object for these startup parameters and the resulting ones. Clients of one application have the same,
-    /// and keep them only once. Any thread.
-    /// </summary>
-    internal RequestedParameters Common(
-        IReadOnlyList<KeyValuePair<string, string>> requested,
-        ParameterValues parameters
-    )
+    private void ForgetRequests()
     {
-        foreach (var known in _lately)
-        {
-            if (known is not null && known.IsOf(requested, parameters))
-                return known;
-        }
-
-        var request = RequestedParameters.Of(requested, parameters);
-        _lately[(uint)Interlocked.Increment(ref _nextLately) % _lately.Length] = request;
-        return request;
+        _remembered.Clear();
+        Array.Clear(_lately);
     }
 
     private static string Key(IReadOnlyList<KeyValuePair<string, string>> requested) =>
         string.Join('\0', requested.Where(item => !IsName(item.Key)).Select(item => $"{item.Key}\0{item.Value}"));
 
-    private static bool IsName(string name) => string.Equals(name, Name, StringComparison.OrdinalIgnoreCase);
+    private static bool IsName(string name) => SettingNames.Is(name, Name);
 }

@@ -85,7 +85,7 @@ internal sealed class ServerLists(int reactors)
     internal PooledServer? IdleOn(int reactor, bool first) => first ? _idle[reactor].First : _idle[reactor].Last;
 
     /// <summary>
-    /// An idle server on the client's reactor, or null: the last one to become idle, unless one of the few before it
+    /// An idle server on the client's reactor, or null: the preferred one, or the last one to become idle, unless one of the few before it
     /// has the client's parameters and it has not.
     /// </summary>
     internal PooledServer? IdleFor(Waiter client)
@@ -93,6 +93,12 @@ internal sealed class ServerLists(int reactors)
         // The lock is held meanwhile, and servers that were idle for long should be able to time out.
         const int mostCompared = 16;
         var last = _idle[client.Home].Last;
+        for (var idle = last; client.PreferredServer != 0 && idle is not null; idle = idle.Previous)
+        {
+            if (idle.Id == client.PreferredServer)
+                return idle;
+        }
+
         if (last?.Previous is null || client.Parameters is not { } wanted)
             return last;
 

@@ -164,17 +164,30 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>All input of the client has been dealt with.</summary>
     internal bool HasNoInput => Connection.Input.IsEmpty && ToServer.IsBetweenMessages;
 
-    /// <summary>The session parameters as the client knows them, on whichever server.</summary>
-    internal ParameterValues Parameters = ParameterValues.Empty;
+    /// <summary>
+    /// The settings that the client has chosen, at its login or since. Only these are restored on its next server.
+    /// </summary>
+    internal ParameterValues Overrides { get; set; } = ParameterValues.Empty;
 
-    /// <summary>The same parameters at the end of the login.</summary>
+    /// <summary>The values that the client was last told, whether it chose them or not.</summary>
+    internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
+
+    /// <summary>All values that dcp knows of the client's session.</summary>
+    internal ParameterValues Parameters => Overrides.WithAll(Reported);
+
+    /// <summary>The custom settings that the client has used, as bits of <see cref="CustomNames.BitOf"/>.</summary>
+    internal ulong DefinedNames { get; set; }
+
+    /// <summary>The <see cref="LogicalClock"/> when the client chose its role; 0 if it has none.</summary>
+    internal long RoleChosenAt { get; set; }
+
     internal LoginValues AtLogin
     {
         get;
         set
         {
             field = value;
-            StartupValues = value.Startup;
+            StartupValues = value.Overrides.Count == 0 ? null : new StartupValues(value.Overrides, KnowsState);
         }
     } = LoginValues.None;
 
@@ -349,6 +362,13 @@ internal sealed partial class ClientSession : IDisposable
     /// Called when a cancel request arrives, for a waiting console command or a <see cref="Prelude"/>.
     /// </summary>
     internal Action? Canceled { get; set; }
+
+    /// <summary>Notes that the client has used a setting. A custom one stays defined for it from then on.</summary>
+    internal void Uses(string setting)
+    {
+        if (SettingNames.IsCustom(setting))
+            DefinedNames |= Pool!.Database.Effects.Custom.BitOf(setting);
+    }
 
     /// <summary>Notes what the client does from now on, for its time limit.</summary>
     internal void Begin(Activity activity) => (Activity, ActiveSince) = (activity, Reactor.Now);

@@ -28,11 +28,17 @@ internal sealed record TakenClient
 
     internal required ParameterValues Parameters { get; init; }
 
+    /// <summary>The names of the parameters that the client has chosen; null if the other process does not tell.</summary>
+    internal IReadOnlyList<string>? Chosen { get; init; }
+
+    /// <summary>The custom settings that the client has used.</summary>
+    internal IReadOnlyList<string> Defined { get; init; } = [];
+
     /// <summary>The parameters at the end of the login.</summary>
     internal required ParameterValues AtLogin { get; init; }
 
-    /// <summary>The statements that the client has prepared by SQL: name and text.</summary>
-    internal required IReadOnlyList<KeyValuePair<string, string>> Prepared { get; init; }
+    /// <summary>The statements that the client has prepared by SQL.</summary>
+    internal required IReadOnlyList<PreparedText> Prepared { get; init; }
 
     internal required ulong CancelKey { get; init; }
 
@@ -101,24 +107,30 @@ internal sealed record TakenClient
             Principal = Principal,
             Tls = TlsNames.Of(connection),
         };
-        session.Parameters = Parameters;
         session.Prepared = PreparedTexts.Of(Prepared);
         JoinPool.Run(session, database);
-        foreach (var (name, _) in Parameters.Items)
-            StateWatch.Brought(session, name);
+        AdoptSettings(session);
         session.Waiter.InLogin = false;
-        var startup = StartupValues.Of(
-            RequestedParameters.Of(Requested, ParameterValues.Empty),
-            session.Pool!.Own,
-            session.KnowsState
-        );
-        session.AtLogin = new LoginValues(AtLogin, null, startup);
         // An accepted client stays connected, whatever the limits are here.
         _ = ClientPlace.Take(session, database.Clients, session.Settings!, exempt: true);
         host.CancelKeys.Restore(session, CancelKey, CancelTail);
         AdoptStatements(session);
         session.Reads = ReadRoute.For(session, isNew: false);
         session.Resume(server is null ? null : serverOf(session), HasSomeParameters);
+    }
+
+    private void AdoptSettings(ClientSession session)
+    {
+        var requested = ParameterValues.Of(Requested);
+        session.Overrides = Parameters.Where(name =>
+            Chosen?.Contains(name) ?? (requested[name] is not null || AtLogin[name] != Parameters[name])
+        );
+        session.Reported = Parameters.Where(name => !SettingNames.IsUnlisted(name));
+        session.AtLogin = new LoginValues(session.Pool!.Own.WithAll(requested), AtLogin, null);
+        session.RoleChosenAt = session.Overrides.HasRole ? LogicalClock.Next() : 0;
+        StateWatch.Brought(session);
+        foreach (var name in Defined)
+            session.Uses(name);
     }
 
     private void AdoptStatements(ClientSession session)

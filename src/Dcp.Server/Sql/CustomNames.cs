@@ -19,6 +19,8 @@ internal sealed class CustomNames
     private readonly Lock _gate = new();
     private volatile string[] _all = [];
 
+    private readonly ConcurrentDictionary<string, ulong> _bits = new(StringComparer.OrdinalIgnoreCase);
+
     internal IReadOnlyList<string> All => _all;
 
     /// <summary>There was no room for a setting that a function changes.</summary>
@@ -44,6 +46,19 @@ internal sealed class CustomNames
             return true;
         }
     }
+
+    /// <summary>The bit for a name in a set of names. 0 after the first 64 names.</summary>
+    internal ulong BitOf(string name)
+    {
+        if (_bits.TryGetValue(name, out var bit) || name.Length > Longest)
+            return bit;
+
+        lock (_gate)
+            return _bits.Count < 64 ? _bits.GetOrAdd(name, 1UL << _bits.Count) : 0;
+    }
+
+    internal IEnumerable<string> NamesOf(ulong bits) =>
+        _bits.Where(item => (item.Value & bits) != 0).Select(item => item.Key);
 
     /// <summary>Adds a setting that a function changes.</summary>
     internal void AddOfFunction(string name) => LacksThoseOfFunctions |= !Add(name);

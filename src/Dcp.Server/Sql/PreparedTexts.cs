@@ -3,32 +3,31 @@ using System.Text;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// The statements that a client has prepared by SQL (PREPARE), or that a server has: an immutable map from name to
-/// text. Equal maps are replaced by one object when they are compared.
+/// The statements that a client has prepared by SQL (PREPARE), or that a server has. Immutable.
 /// </summary>
 internal sealed class PreparedTexts
 {
     internal static readonly PreparedTexts Empty = new([]);
 
-    private readonly SortedDictionary<string, string> _texts;
+    /// <summary>In the order of their names.</summary>
+    private readonly PreparedText[] _texts;
+    private readonly Dictionary<string, PreparedText> _byName;
 
-    private PreparedTexts(SortedDictionary<string, string> texts) => _texts = texts;
+    private PreparedTexts(PreparedText[] texts) => (_texts, _byName) = (texts, texts.ToDictionary(text => text.Name));
 
-    internal int Count => _texts.Count;
+    internal int Count => _texts.Length;
 
-    internal string? this[string name] => _texts.GetValueOrDefault(name);
+    internal IReadOnlyList<PreparedText> All => _texts;
 
-    internal IEnumerable<KeyValuePair<string, string>> Items => _texts;
+    internal string? this[string name] => Find(name)?.Sql;
 
-    /// <param name="listed">Names and texts from pg_prepared_statements. The text is the whole query that contained the
-    /// PREPARE.</param>
-    internal static PreparedTexts Of(IEnumerable<KeyValuePair<string, string>> listed)
-    {
-        SortedDictionary<string, string> texts = new(StringComparer.Ordinal);
-        foreach (var (name, text) in listed)
-            texts[name] = Find(text, name) ?? Quoted(text, name);
-        return texts.Count == 0 ? Empty : new PreparedTexts(texts);
-    }
+    internal static PreparedTexts Of(IEnumerable<PreparedText> texts) =>
+        texts.DistinctBy(text => text.Name).OrderBy(text => text.Name, StringComparer.Ordinal).ToArray()
+            is { Length: > 0 } all
+            ? new(all)
+            : Empty;
+
+    internal PreparedText? Find(string name) => _byName.GetValueOrDefault(name);
 
     /// <summary>The combined effects of the statements. Any thread.</summary>
     internal StateEffects EffectsFor(SqlRules rules, KnownNames names, Func<TextFacts, StateEffects> effectsOf)
@@ -40,7 +39,7 @@ internal sealed class PreparedTexts
         {
             // They may have been prepared by other rules.
             var all = StateEffects.None;
-            foreach (var text in _texts.Values)
+            foreach (var text in _texts.Select(one => one.Sql))
                 all |= effectsOf(
                     TextFacts.Of(
                         Encoding.UTF8.GetBytes(text),
@@ -59,66 +58,23 @@ internal sealed class PreparedTexts
 
     private sealed record Reading(KnownNames Names, SqlRules Rules, StateEffects Effects);
 
-    internal bool Matches(PreparedTexts other) =>
-        ReferenceEquals(this, other) || (Count == other.Count && AreAllIn(other));
-
-    private bool AreAllIn(PreparedTexts other) => _texts.All(item => other[item.Key] == item.Value);
-
-    internal PreparedTexts Without(Func<string, bool> which) => Of(_texts.Where(item => !which(item.Key)));
-
-    /// <summary>
-    /// The SQL that removes the statements that are missing or different in <paramref name="wanted"/>.
-    /// </summary>
-    internal string Removal(PreparedTexts wanted)
+    /// <summary>A server with these statements has those of a client, and no others.</summary>
+    internal bool Serves(PreparedTexts wanted)
     {
-        StringBuilder sql = new();
-        foreach (var (name, text) in _texts)
+        for (var i = 0; i < _texts.Length && Count == wanted.Count; i++)
         {
-            if (wanted[name] != text)
-                sql.Append("DEALLOCATE ").Append(Quote.Name(name)).Append(';');
+            if (!_texts[i].Serves(wanted._texts[i]))
+                return false;
         }
 
-        return sql.ToString();
+        return Count == wanted.Count;
     }
 
-    /// <summary>The PREPARE for a name in a query with several statements, or null.</summary>
-    internal static string? Find(string sql, string name)
-    {
-        var bytes = Encoding.UTF8.GetBytes(sql);
-        SqlReader reader = new(bytes);
-        string? found = null;
-        while (reader.Read())
-        {
-            if (reader.Kind == SqlTokenKind.Semicolon)
-                continue;
-            var start = reader.Start;
-            var isIt = reader.Is("prepare"u8) && reader.Read() && reader.IsName && Cut(reader.Name) == name;
-            reader.SkipStatement();
-            // If one query prepares a name twice, with a DEALLOCATE in between, the last PREPARE counts.
-            if (isIt)
-                found = Encoding.UTF8.GetString(bytes.AsSpan(start..reader.Start)).Trim();
-        }
-
-        return found;
-    }
-
-    /// <summary>
-    /// Puts the name in quotes again if it needs them. CockroachDB rewrites a PREPARE without quotes, which could not
-    /// run again, or would prepare another name.
-    /// </summary>
-    private static string Quoted(string text, string name)
-    {
-        var head = $"PREPARE {name}";
-        return text.StartsWith(head, StringComparison.Ordinal) && text.Length > head.Length && text[head.Length] == ' '
-            ? $"PREPARE {Quote.Name(name)}{text[head.Length..]}"
-            : text;
-    }
-
-    /// <summary>Cuts a name to 63 bytes, as PostgreSQL does.</summary>
-    private static string Cut(string name)
-    {
-        while (Encoding.UTF8.GetByteCount(name) > 63)
-            name = name[..^(char.IsLowSurrogate(name[^1]) ? 2 : 1)];
-        return name;
-    }
+    /// <summary>The SQL that removes the statements that do not serve one of <paramref name="wanted"/>.</summary>
+    internal string Removal(PreparedTexts wanted) =>
+        string.Concat(
+            from text in _texts
+            where wanted.Find(text.Name) is not { } theirs || !text.Serves(theirs)
+            select $"DEALLOCATE {Quote.Name(text.Name)};"
+        );
 }

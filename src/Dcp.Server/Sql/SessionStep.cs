@@ -20,6 +20,7 @@ internal enum StepKind : byte
 
     /// <summary>CLOSE ALL and DISCARD TEMP, which end what only a client with a server of its own can have.</summary>
     DropAll,
+    Prepare,
     Begin,
 
     /// <summary>The transaction ends, and with it its settings.</summary>
@@ -65,6 +66,22 @@ internal readonly record struct Argument(string? Text, int Parameter = 0)
         }
 
         return null;
+    }
+
+    /// <summary>The value is a parameter that is bound to NULL.</summary>
+    internal bool IsNullIn(ReadOnlySpan<byte> bind)
+    {
+        if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
+            return false;
+
+        var number = 0;
+        foreach (var given in message.Parameters)
+        {
+            if (++number == Parameter)
+                return given.IsNull;
+        }
+
+        return false;
     }
 
     /// <summary>The truth value, also in binary form; null if it is unknown.</summary>

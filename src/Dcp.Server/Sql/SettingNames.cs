@@ -7,7 +7,12 @@ internal static class SettingNames
         Role = "role",
         SessionUser = "session_authorization",
         Encoding = "client_encoding",
-        Strings = "standard_conforming_strings";
+        Strings = "standard_conforming_strings",
+        TempBuffers = "temp_buffers",
+        Tracing = "tracing";
+
+    /// <summary>The value of <see cref="Role"/> for the session's own user.</summary>
+    internal const string NoRole = "none";
 
     /// <summary>These settings decide the meaning of "$user" in a search_path.</summary>
     internal static readonly string[] OfUsers = [SessionUser, Role];
@@ -23,12 +28,26 @@ internal static class SettingNames
         "IntervalStyle",
         Strings,
         "array_nulls",
+        "backslash_quote",
         "lc_monetary",
+        "timezone_abbreviations",
         "xmloption",
     ];
 
     private static readonly HashSet<string> s_rescoping = new(
         [SearchPath, Encoding, .. OfUsers, .. OfNulls, .. OfLiterals],
+        StringComparer.OrdinalIgnoreCase
+    );
+
+    private static readonly HashSet<string> s_namingObjects = new(
+        [
+            .. OfUsers,
+            "database",
+            "default_table_access_method",
+            "default_tablespace",
+            "default_text_search_config",
+            "temp_tablespaces",
+        ],
         StringComparer.OrdinalIgnoreCase
     );
 
@@ -38,6 +57,15 @@ internal static class SettingNames
     /// The name has two parts. The database does not list such settings, unless a module defines them.
     /// </summary>
     internal static bool IsCustom(string name) => name.Contains('.', StringComparison.Ordinal);
+
+    /// <summary>pg_settings does not show whether a session has set this setting, only its value does.</summary>
+    internal static bool IsUnlisted(string name) => IsCustom(name) || Is(name, Role) || Is(name, SessionUser);
+
+    /// <summary>The database looks the value up when it is set, and the object may be dropped or renamed.</summary>
+    internal static bool NamesObject(string name) => s_namingObjects.Contains(name);
+
+    /// <summary>The setting changes the value of a literal in a text.</summary>
+    internal static bool IsOfLiterals(string name) => OfLiterals.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The setting changes the meaning of the texts that follow.</summary>
     internal static bool Rescopes(string name) => s_rescoping.Contains(name);

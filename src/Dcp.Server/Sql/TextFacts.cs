@@ -31,6 +31,9 @@ internal readonly record struct TextFacts(
     /// <summary>Settings may return to their defaults: RESET, DISCARD ALL, SET TO DEFAULT.</summary>
     internal bool MayReset => Details is { MayReset: true };
 
+    /// <summary>The code that the text runs may do so, which no command tag shows.</summary>
+    internal bool CodeMayReset => (Indirect & (StateEffects.Resets | StateEffects.AnySetting)) != 0;
+
     internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;
 
     /// <summary>Names of prepared statements in the text.</summary>

@@ -202,12 +202,19 @@ internal sealed class Arrival : IArrival
         // At best, the other process knows which statements its clients have left there.
         var error = passage.HadStatements ? await ServerQuery.RunAsync(server, ForgetStatements, s_forgetLimit) : null;
         error ??= await Cleaning.RunAsync(server);
-        if (error is not null || await ServerLogin.RunConnectQueryAsync(server, s_forgetLimit) is not null)
+
+        // The reset has removed the settings of a login trigger, which only a new login makes again.
+        var hasTrigger = error is null && await LoginSettings.HasTriggerAsync(server, s_forgetLimit);
+        if (error is not null || hasTrigger || !await LoginSettings.LoadAsync(server, s_forgetLimit))
         {
-            server.Pool.Discard(server, $"could not be reset: {error?.Message ?? "connect_query failed"}");
+            server.Pool.Discard(
+                server,
+                $"could not be reset: {error?.Message ?? (hasTrigger ? "login trigger" : "connect_query failed")}"
+            );
             return;
         }
 
+        server.Accepted();
         server.Pool.Return(server);
     }
 

@@ -1,5 +1,7 @@
 using System.Net;
+using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Sql;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Takeover;
@@ -21,10 +23,12 @@ internal sealed record ClientPassage(TakenClient Client, byte[] Input, ServerPas
             Principal = session.Identity.Principal,
             Database = session.DatabaseName,
             User = session.UserName,
-            Requested = session.StartupValues?.Items ?? session.Identity.Requested,
+            Requested = session.StartupValues?.Values.Items.ToArray() ?? session.Identity.Requested,
             Parameters = session.Parameters,
-            AtLogin = session.AtLogin.Parameters,
-            Prepared = [.. session.Prepared.Items],
+            Chosen = [.. session.Parameters.Names.Where(name => session.Overrides[name] is not null)],
+            Defined = [.. session.Pool!.Database.Effects.Custom.NamesOf(session.DefinedNames)],
+            AtLogin = session.AtLogin.Overrides.WithAll(session.AtLogin.Reported),
+            Prepared = session.Prepared.All,
             CancelKey = session.CancelKey.Value,
             CancelTail = session.CancelKey.Tail,
             Age = session.Reactor.Elapsed(session.ConnectedAt, session.Reactor.Now),
@@ -46,7 +50,7 @@ internal sealed record ClientPassage(TakenClient Client, byte[] Input, ServerPas
         to.Pairs(Client.Requested);
         to.Pairs(Client.Parameters.Items.ToArray());
         to.Pairs(Client.AtLogin.Items.ToArray());
-        to.Pairs(Client.Prepared);
+        to.Pairs([.. Client.Prepared.Select(text => KeyValuePair.Create(text.Name, text.Sql))]);
         to.Number((long)Client.CancelKey);
         to.Bytes(Client.CancelTail);
         to.Number(Client.Age.Ticks);
@@ -78,15 +82,38 @@ internal sealed record ClientPassage(TakenClient Client, byte[] Input, ServerPas
         to.Text(client.Address?.ToString());
         to.Text(client.CertificateName);
         to.Text(client.Principal);
+        to.Text(string.Join('\0', client.Chosen ?? []));
+        to.Text(string.Join('\0', client.Defined));
+        foreach (var text in client.Prepared)
+            to.Pairs(text.Scope);
     }
 
-    internal static TakenClient ReadMore(ref TransferReader from, TakenClient client) =>
-        client with
+    internal static TakenClient ReadMore(ref TransferReader from, TakenClient client)
+    {
+        client = client with
         {
             Address = !from.IsAtEnd && IPEndPoint.TryParse(from.OptionalText() ?? "", out var address) ? address : null,
             CertificateName = from.IsAtEnd ? null : from.OptionalText(),
             Principal = from.IsAtEnd ? null : from.OptionalText(),
+            Chosen = from.IsAtEnd ? null : from.Text().Split('\0'),
+            Defined = from.IsAtEnd ? [] : from.Text().Split('\0'),
         };
+
+        // An older process prepared each statement again with the client's present settings.
+        List<PreparedText> prepared = [];
+        foreach (var text in client.Prepared)
+        {
+            var scope = from.IsAtEnd
+                ? client.Parameters.Where(PreparedText.DependsOn).Items.ToArray()
+                : [.. from.Pairs()];
+            prepared.Add(text with { Scope = scope, IsPortable = true });
+        }
+
+        return client with
+        {
+            Prepared = prepared,
+        };
+    }
 
     internal static ClientPassage Read(ref TransferReader from)
     {
@@ -95,9 +122,9 @@ internal sealed record ClientPassage(TakenClient Client, byte[] Input, ServerPas
             Database = from.Text(),
             User = from.Text(),
             Requested = from.Pairs(),
-            Parameters = ServerPassage.ParametersOf(from.Pairs()),
-            AtLogin = ServerPassage.ParametersOf(from.Pairs()),
-            Prepared = from.Pairs(),
+            Parameters = ParameterValues.Of(from.Pairs()),
+            AtLogin = ParameterValues.Of(from.Pairs()),
+            Prepared = [.. from.Pairs().Select(pair => PreparedText.Of(pair.Key, pair.Value, []))],
             CancelKey = (ulong)from.Number(),
             CancelTail = from.Bytes().ToArray(),
             Age = TimeSpan.FromTicks(from.Number()),

@@ -67,21 +67,13 @@ internal sealed record ServerPassage(
             new Target(from.Text(), (int)from.Number()),
             ReadEndPoint((AddressFamily)from.Number(), from.Bytes()),
             from.Pairs(),
-            ParametersOf(from.Pairs()),
+            ParameterValues.Of(from.Pairs()),
             (int)from.Number(),
             from.Bytes().ToArray(),
             TimeSpan.FromTicks(from.Number()),
             from.Number() != 0,
             from.Bytes().ToArray()
         );
-
-    internal static ParameterValues ParametersOf(List<KeyValuePair<string, string>> pairs)
-    {
-        var parameters = ParameterValues.Empty;
-        foreach (var (name, value) in pairs)
-            parameters = parameters.With(name, value);
-        return parameters;
-    }
 
     /// <summary>
     /// Adds the server to <paramref name="pool"/>, and returns it. If the pool's database does not have this target any
@@ -102,7 +94,7 @@ internal sealed record ServerPassage(
         ServerConnection server = new(pool, connection.Reactor);
         server.Opened(connection, Target, EndPoint, TlsNames.Of(connection));
         server.LoggedIn(Welcome, ProcessId, CancelKey);
-        if (!server.HasConnectQuery)
+        if (!LoginSettings.MayExist(server))
             server.Accepted();
         server.TakenOver(Age, Parameters);
         if (isFree)

@@ -21,12 +21,14 @@ public static class SqlState
     public const string DeadlockDetected = "40P01";
     public const string InsufficientPrivilege = "42501";
     public const string SyntaxError = "42601";
+    public const string InvalidName = "42602";
     public const string UndefinedObject = "42704";
     public const string DuplicatePreparedStatement = "42P05";
     public const string TooManyConnections = "53300";
     public const string ProgramLimitExceeded = "54000";
     public const string ObjectNotInPrerequisiteState = "55000";
     public const string LockNotAvailable = "55P03";
+    public const string CannotChangeParameter = "55P02";
     public const string QueryCanceled = "57014";
     public const string AdminShutdown = "57P01";
     public const string CannotConnectNow = "57P03";

@@ -81,6 +81,45 @@ public sealed class SequenceTests(PostgresFixture postgres)
         Assert.Equal(["2"], await AskAsync(one, "select lastval()", extended));
     }
 
+    [Theory]
+    [MemberData(nameof(Questions))]
+    public async Task A_client_gets_its_number_on_servers_that_others_have_used_before(
+        string table,
+        string question,
+        bool extended
+    )
+    {
+        var database = await CreateAsync();
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("server_round_robin", 1))
+        );
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        var insert = $"insert into {table} default values returning id";
+        await one.AskAsync($"begin; {insert}");
+        await two.AskAsync(insert);
+        await one.AskAsync("commit");
+
+        using var three = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        Assert.Equal(["3"], await AskAsync(three, insert, extended));
+        Assert.Equal(["3"], await AskAsync(three, question, extended));
+    }
+
+    [Fact]
+    public async Task A_write_that_is_followed_by_lastval_does_not_see_another_clients_number()
+    {
+        var database = await CreateAsync();
+        await using var pooler = await StartAsync();
+        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await one.AskAsync("insert into plain default values");
+        Assert.Equal(["1"], await one.AskAsync("select lastval()"));
+
+        await two.AskAsync("insert into plain values (7)");
+
+        AssertUndefined(await two.AskAsync("select lastval()"));
+    }
+
     [Fact]
     public async Task Cleaning_a_server_wastes_no_cached_numbers()
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
 
@@ -30,11 +31,19 @@ public sealed class ResetTextTests
     [InlineData("reset", false)]
     [InlineData("set", false)]
     [InlineData("", false)]
-    public void The_last_that_is_done_to_the_role_counts(string sql, bool resets) =>
-        Assert.Equal(
-            resets,
-            StartupValues.ResetsRole(TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare))
+    public void The_last_that_is_done_to_the_role_counts(string sql, bool resets)
+    {
+        StartupValues startup = new(ParameterValues.Empty.With("role", "clerk"), asks: true);
+
+        startup.Runs(
+            TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare),
+            isAlone: true,
+            isCockroach: false
         );
+        startup.Answered(RelayEvents.Reset);
+
+        Assert.Equal(resets, startup.MayHaveReset("role"));
+    }
 
     [Theory]
     [InlineData("select 1; /* so */ RESET x", true)]

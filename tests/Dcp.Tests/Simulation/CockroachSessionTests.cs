@@ -199,7 +199,8 @@ public sealed class CockroachSessionTests
         world.AdvanceSeconds(20);
         client.Ask("echo x");
 
-        Assert.Equal([$"RESET \"{FollowerReads}\";", CockroachSchema.Rows], world.Database.Queries.TakeLast(2));
+        Assert.Equal($"RESET \"{FollowerReads}\"", world.Database.ExecutedOf("").Last());
+        Assert.Equal(CockroachSchema.Rows, world.Database.Queries[^1]);
         Assert.Equal("on", client.Ask($"show {FollowerReads}").Row);
         world.AssertClean();
     }

@@ -188,21 +188,30 @@ public sealed class ParameterTests
         world.AssertClean();
     }
 
-    [Fact]
-    public async Task A_default_that_changes_in_the_database_is_not_changed_under_a_client()
+    [Theory]
+    [InlineData("DateStyle", "German", "German")]
+    // A client has already encoded and escaped its request by these.
+    [InlineData("client_encoding", "LATIN1", "UTF8")]
+    [InlineData("standard_conforming_strings", "off", "on")]
+    public async Task A_connected_client_follows_a_new_default_unless_its_text_depends_on_it(
+        string name,
+        string value,
+        string expected
+    )
     {
         await using var world = World.Start("default_pool_size = 1");
         var one = world.Login();
-        world.Database.Defaults["DateStyle"] = "German";
+        world.Database.Defaults[name] = value;
         world.Pools.All.Single().CloseAll("test");
         world.Run();
-        Assert.Equal("ISO, MDY", one.Ask("show DateStyle").Row);
+        Assert.Equal(expected, one.Ask($"show {name}").Row);
+        Assert.Equal(expected, one.Parameters[name]);
 
         var two = world.Login();
 
-        Assert.Equal("German", two.Parameters["DateStyle"]);
-        Assert.Equal("German", two.Ask("show DateStyle").Row);
-        Assert.Equal("ISO, MDY", one.Ask("show DateStyle").Row);
+        Assert.Equal(value, two.Parameters[name]);
+        Assert.Equal(value, two.Ask($"show {name}").Row);
+        Assert.Equal(expected, one.Ask($"show {name}").Row);
         world.AssertClean();
     }
 

@@ -138,8 +138,9 @@ public sealed class ServerDeathTests
 
         Assert.Equal("well", client.Ask("echo well").Row);
         Assert.Equal(1, world.Database.LoginCount);
-        // The pooler reported UTC to the client, so the server must use UTC.
-        Assert.Single(world.Database.ExecutedOf("SET \"TimeZone\" TO 'UTC'"));
+        // The client has not chosen a time zone, so it follows the database's.
+        Assert.Equal("Asia/Tokyo", client.Parameters["TimeZone"]);
+        Assert.Empty(world.Database.ExecutedOf("SELECT pg_catalog.set_config"));
         world.AssertClean();
     }
 

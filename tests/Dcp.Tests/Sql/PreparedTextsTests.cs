@@ -12,23 +12,45 @@ public sealed class PreparedTextsTests
     [InlineData("prepare A as select 1; deallocate a; prepare a as select 2", "a", "prepare a as select 2")]
     [InlineData("prepare a as select 1", "b", null)]
     public void A_prepare_is_found_in_the_string_that_it_came_in(string sql, string name, string? expected) =>
-        Assert.Equal(expected, PreparedTexts.Find(sql, name));
+        Assert.Equal(expected, PreparedText.Find(sql, name));
 
     [Fact]
     public void Removal_takes_away_what_is_not_wanted_or_is_otherwise()
     {
+        var wanted = PreparedTexts.Of([Text("a", "prepare a as select 1"), Text("b", "prepare b as select 2")]);
         var present = PreparedTexts.Of([
-            new("a", "prepare a as select 1"),
-            new("b", "prepare b as select 1"),
-            new("c\"", "prepare \"c\"\"\" as select 1"),
+            Text("a", "prepare a as select 1"),
+            Text("b", "prepare b as select 1"),
+            Text("c\"", "prepare \"c\"\"\" as select 1"),
         ]);
-        var wanted = PreparedTexts.Of([new("a", "prepare a as select 1"), new("b", "prepare b as select 2")]);
 
         Assert.Equal("DEALLOCATE \"b\";DEALLOCATE \"c\"\"\";", present.Removal(wanted));
-        Assert.False(present.Matches(wanted));
-        Assert.True(wanted.Matches(PreparedTexts.Of(wanted.Items)));
-        Assert.Same(PreparedTexts.Empty, wanted.Without(_ => true));
+        Assert.False(present.Serves(wanted));
+        Assert.True(PreparedTexts.Of(wanted.All).Serves(wanted));
+        Assert.Same(PreparedTexts.Empty, PreparedTexts.Of([]));
     }
+
+    [Fact]
+    public void A_statement_serves_only_clients_that_prepared_it_earlier_with_the_same_settings()
+    {
+        var (earlier, later) = (Text("a", "prepare a as table t"), Text("a", "prepare a as table t"));
+
+        Assert.True(later.Serves(earlier));
+        Assert.False(earlier.Serves(later));
+        Assert.False((later with { Scope = [new("TimeZone", "UTC")] }).Serves(earlier));
+    }
+
+    [Theory]
+    [InlineData("select 'now'::date", false, false)]
+    [InlineData("select timestamp 'Tomorrow 10:00'", false, false)]
+    [InlineData("select now(), 'nowhere'", false, true)]
+    [InlineData("select '2024-03-01'::timestamptz", true, false)]
+    [InlineData("select 1", true, true)]
+    public void A_statement_is_portable_unless_a_literal_would_be_read_differently(
+        string sql,
+        bool isUnsure,
+        bool expected
+    ) => Assert.Equal(expected, PreparedText.Of("a", $"prepare a as {sql}", [], isUnsure).IsPortable);
 
     [Theory]
     [InlineData("deallocate a", "a")]
@@ -60,7 +82,7 @@ public sealed class PreparedTextsTests
         var start = new string('a', 60);
         var sql = $"prepare {start}😀 as select 1";
 
-        Assert.Equal(sql, PreparedTexts.Find(sql, start));
+        Assert.Equal(sql, PreparedText.Find(sql, start));
     }
 
     /// <summary>CockroachDB lists each as it was understood, and leaves quotes out that the name needs.</summary>
@@ -71,5 +93,7 @@ public sealed class PreparedTextsTests
     [InlineData("mine", "PREPARE mine AS SELECT 1", "PREPARE mine AS SELECT 1")]
     [InlineData("MyStmt", "prepare \"MyStmt\" as select 1", "prepare \"MyStmt\" as select 1")]
     public void A_text_that_is_listed_prepares_the_same_name_again(string name, string listed, string expected) =>
-        Assert.Equal(expected, PreparedTexts.Of([new(name, listed)])[name]);
+        Assert.Equal(expected, Text(name, listed).Sql);
+
+    private static PreparedText Text(string name, string listed) => PreparedText.Of(name, listed, []);
 }

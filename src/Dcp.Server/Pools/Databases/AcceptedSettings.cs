@@ -4,8 +4,8 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The settings and values that a server of one database has accepted from a user. The same SET needs no server again.
-/// Any thread.
+/// The settings and values that a server of one database has accepted from a user. The same SET needs no server again,
+/// unless <see cref="KnownNames.IsCheckedPerSession"/> says so. Any thread.
 /// </summary>
 internal sealed class AcceptedSettings
 {
@@ -13,20 +13,9 @@ internal sealed class AcceptedSettings
     private const int Most = 10_000;
     private const int LongestValue = 256;
 
-    /// <summary>Settings whose result depends on rights, on objects that may be dropped, or on the session.</summary>
+    /// <summary>Settings whose result depends on the session.</summary>
     private static readonly HashSet<string> s_dependent = new(
-        [
-            .. SettingNames.OfUsers,
-            SettingNames.Encoding,
-            "DateStyle",
-            "default_table_access_method",
-            "default_tablespace",
-            "default_text_search_config",
-            "temp_buffers",
-            "temp_tablespaces",
-            "database",
-            "tracing",
-        ],
+        [SettingNames.Encoding, "DateStyle", SettingNames.TempBuffers, SettingNames.Tracing],
         StringComparer.OrdinalIgnoreCase
     );
 

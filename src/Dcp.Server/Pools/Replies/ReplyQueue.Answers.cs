@@ -25,6 +25,8 @@ internal sealed partial class ReplyQueue
             case BackendCode.BindComplete:
                 return Pop(Request.Bind);
             case BackendCode.CloseComplete:
+                if (IsResynchronizing)
+                    (Doubtful, _syncsInCopy) = (false, 0);
                 return Pop(Request.Close);
             case BackendCode.NoData:
                 return Pop(Request.Describe);
@@ -53,7 +55,11 @@ internal sealed partial class ReplyQueue
             case BackendCode.ErrorResponse:
                 Failed();
                 return true;
-            case BackendCode.NoticeResponse or BackendCode.ParameterStatus or BackendCode.NotificationResponse:
+            case BackendCode.NoticeResponse:
+                // The client has had the notices of its own Parse already.
+                WasHidden = Oldest is { Request: Request.Parse, IsHidden: true };
+                return true;
+            case BackendCode.ParameterStatus or BackendCode.NotificationResponse:
                 return true;
             default:
                 return false;
@@ -68,11 +74,11 @@ internal sealed partial class ReplyQueue
         if (First is not (Request.Query or Request.Sync or Request.FunctionCall))
         {
             // The server has answered a Sync that the COPY was thought to have ignored.
-            if (!Doubtful || _end > _first || _syncsInCopy == 0)
+            if (!Doubtful || (_end > _first && !IsResynchronizing))
                 return false;
-            _syncsInCopy--;
+            Doubtful = --_syncsInCopy > 0;
             Status = status;
-            Unsynced = false;
+            (_skipping, Unsynced) = (false, IsResynchronizing);
             return true;
         }
 
@@ -83,7 +89,7 @@ internal sealed partial class ReplyQueue
         // A query ends a batch, as Sync does.
         Drop();
         DropUnanswered();
-        _copyingIn = false;
+        _copyingIn = IsResynchronizing = false;
         Status = status;
         Unsynced = _marks.LastOfBatch >= _first;
         return true;

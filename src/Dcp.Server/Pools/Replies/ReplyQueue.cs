@@ -63,9 +63,12 @@ internal sealed partial class ReplyQueue
 
     /// <summary>
     /// The number of ReadyForQuery messages to expect is uncertain, because a Sync was sent into a COPY that then
-    /// failed. The client may continue, but no other may use the connection.
+    /// failed. No other client may use the connection before <see cref="Resynchronize"/>.
     /// </summary>
     internal bool Doubtful { get; private set; }
+
+    /// <summary>The requests of <see cref="Resynchronize"/> are not answered yet.</summary>
+    internal bool IsResynchronizing { get; private set; }
 
     /// <summary>Replies are missing, or a batch is open.</summary>
     internal bool IsBusy => _end > _first || Unsynced || _copyingIn;
@@ -194,12 +197,24 @@ internal sealed partial class ReplyQueue
         Status = status;
     }
 
+    /// <summary>
+    /// Notes a Close and a Sync of dcp's own. Any ReadyForQuery before the reply to the Close is one of those in doubt,
+    /// and none can follow it.
+    /// </summary>
+    internal void Resynchronize()
+    {
+        Debug.Assert(Doubtful && !IsBusy, "only a doubt about the end of a COPY may be left");
+        IsResynchronizing = true;
+        Sent(new PendingRequest { Request = Request.Close, IsHidden = true });
+        Sent(new PendingRequest { Request = Request.Sync, IsHidden = true });
+    }
+
     internal void Reset()
     {
         Array.Clear(_ring);
         _first = _end;
         _syncsInCopy = _ignored = 0;
-        _skipping = _copyingIn = _isAnswered = Unsynced = Doubtful = false;
+        _skipping = _copyingIn = _isAnswered = Unsynced = Doubtful = IsResynchronizing = false;
         Status = TransactionStatus.Idle;
     }
 

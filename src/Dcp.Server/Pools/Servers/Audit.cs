@@ -87,12 +87,23 @@ internal static class Audit
     {
         var database = server.Pool.Database;
         var answer = await AskAsync(server, StateEffects.Leaves, database.Effects.Custom.All);
+        List<string> unknown =
+        [
+            .. answer.Settings.Keys.Except(answer.BackAtDefault).Where(name => server.Overrides[name] is null),
+        ];
+        foreach (
+            var name in unknown.Where(name =>
+                SettingNames.IsUnlisted(name) && !server.Defaults.IsDefault(name, answer.Settings[name])
+            )
+        )
+            await server.Defaults.LoadAsync(name);
+
         SortedSet<string> found =
         [
-            .. from setting in answer.Settings
-            where server.Parameters[setting.Key] is null && !server.IsOwnUser(setting.Key, setting.Value)
-            where !SettingNames.Is(setting.Key, database.Config.Identity.Setting ?? "")
-            select $"setting {setting.Key}",
+            .. from name in unknown
+            where !SettingNames.IsUnlisted(name) || !server.Defaults.IsDefault(name, answer.Settings[name])
+            where !SettingNames.Is(name, database.Config.Identity.Setting ?? "")
+            select $"setting {name}",
         ];
         if (answer.Found != StateEffects.None)
             found.Add(StateRefusal.Words(answer.Found));

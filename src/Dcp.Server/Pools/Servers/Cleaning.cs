@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -16,8 +17,6 @@ namespace Dcp.Server.Pools;
 /// </remarks>
 internal static class Cleaning
 {
-    private const string DiscardAll = "DISCARD ALL";
-
     private const string Session =
         "RESET SESSION AUTHORIZATION;RESET ROLE;RESET ALL;CLOSE ALL;UNLISTEN *;"
         + "SELECT pg_catalog.pg_advisory_unlock_all();DISCARD TEMP;";
@@ -48,10 +47,7 @@ internal static class Cleaning
         var error = server.IsCockroach
             ? await CockroachCleaning.RunAsync(server)
             : await RunOnPostgresAsync(server, keepsSequences);
-        if (error is not null || !server.IsUsable)
-            return error ?? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync");
-        server.Cleaned();
-        return null;
+        return error ?? await FinishAsync(server);
     }
 
     /// <summary>
@@ -82,40 +78,48 @@ internal static class Cleaning
     }
 
     /// <summary>
-    /// Gives the server back after running server_reset_query, if that is not empty. If the query fails, the server is
-    /// closed.
+    /// Gives the server back after running server_reset_query, if that is not empty. The query adds to dcp's own
+    /// cleaning. If either fails, the server is closed.
     /// </summary>
-    internal static async Task ReturnAsync(ServerConnection server, string query)
+    /// <param name="isNeeded">The last client may have left state that dcp has no record of.</param>
+    /// <param name="readsCatalog">The catalog is due to be read.</param>
+    internal static async Task ReturnAsync(
+        ServerConnection server,
+        string query,
+        bool isNeeded = true,
+        bool readsCatalog = false
+    )
     {
         var pool = server.Pool;
-        if (query.Length > 0)
+
+        // In session pooling, an empty query leaves the state to the next client, as in PgBouncer.
+        if (query.Length == 0 && pool.Settings.PoolMode == PoolMode.Session)
         {
-            pool.Testing(server);
-            if (await ResetAsync(server, query) is { } error)
-            {
-                pool.Discard(server, $"reset query failed: {error.Message}");
-                return;
-            }
+            pool.Return(server);
+            return;
         }
 
-        pool.Return(server);
+        pool.Testing(server);
+        var error =
+            query.Length > 0 ? await ResetAsync(server, query, isNeeded)
+            : isNeeded ? await RunAsync(server)
+            : null;
+        if (error is not null)
+            pool.Discard(server, $"reset query failed: {error.Message}");
+        else if (readsCatalog && !await pool.Database.Effects.AskAsync(server))
+            pool.Discard(server, "not in sync");
+        else
+            pool.Return(server);
     }
 
     /// <summary>Returns these settings to their values after the login. The next client gets its own again.</summary>
     internal static async Task<ErrorFields?> ResetSettingsAsync(ServerConnection server, string[] names)
     {
-        var wanted = server.Parameters;
+        var wanted = server.Overrides;
         foreach (var name in names)
             wanted = server.Own[name] is { } own ? wanted.With(name, own) : wanted.Without(name);
 
-        if (ReferenceEquals(wanted, server.Parameters))
-            return null;
-
-        var error = await ServerQuery.RunAsync(server, wanted.ChangesFrom(server.Parameters));
-        if (error is null)
-            server.Parameters = wanted;
-
-        return error;
+        return (await SettingsRestore.RunAsync(server, wanted)).Error;
     }
 
     /// <summary>Gives a server back that is in a transaction, and owes no reply.</summary>
@@ -132,33 +136,50 @@ internal static class Cleaning
     /// </summary>
     internal static string NewSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
 
-    private static async Task<ErrorFields?> ResetAsync(ServerConnection server, string query)
+    /// <summary>Gives a server without settings those of its login.</summary>
+    private static async Task<ErrorFields?> FinishAsync(ServerConnection server)
     {
-        if (query == DiscardAll && server.IsCockroach)
-            return await RunAsync(server);
-        var error = await ServerQuery.RunAsync(server, query);
-        if (server.Own.Count > 0)
-            error ??= await ServerQuery.RunAsync(server, server.Own.ChangesFrom(ParameterValues.Empty));
+        var error = server.IsUsable ? await SettingsRestore.SetAsync(server, server.Own) : null;
         if (error is not null || !server.IsUsable)
             return error ?? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync");
-        if (query == DiscardAll)
+        server.Cleaned();
+        return null;
+    }
+
+    private static async Task<ErrorFields?> ResetAsync(ServerConnection server, string query, bool isNeeded)
+    {
+        var facts = TextFacts.Of(
+            Encoding.UTF8.GetBytes(query),
+            server.Reported.Rules,
+            server.Pool.Database.Effects.Names
+        );
+        var discardsAll = facts.Has(TextTraits.Answerable) && facts.Steps is [{ Kind: StepKind.DiscardAll }];
+        if (discardsAll && server.IsCockroach)
+            return await RunAsync(server);
+
+        if (await ServerQuery.RunAsync(server, query) is { } error)
+            return error;
+
+        if (discardsAll)
         {
-            server.Cleaned();
             server.SequencesOf = 0;
-            return null;
+            return await FinishAsync(server);
         }
 
-        server.ForgetUnreported();
-        if (!server.Channels.IsEmpty)
-            server.Channels = ChannelSet.Unknown;
-        return null;
+        // dcp's record of the server is only still right if the query cannot have changed anything in it.
+        var harmless = StateEffects.Ends | StateEffects.Passing;
+        if (server is { Overrides.Count: 0, Prepared.Count: 0, Channels.IsEmpty: true })
+            harmless |= StateEffects.Resets | StateEffects.Deallocates | StateEffects.Unlistens;
+
+        return !server.IsUsable ? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync")
+            : isNeeded || (facts.All & ~harmless) != 0 ? await RunAsync(server)
+            : null;
     }
 
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepsSequences)
     {
-        var own = server.Own.ChangesFrom(ParameterValues.Empty);
         var sequences = keepsSequences ? "" : "DISCARD SEQUENCES;";
-        var sql = $"{Session}{sequences}SELECT pg_catalog.setseed({NewSeed()});{own}{Prepared}";
+        var sql = $"{Session}{sequences}SELECT pg_catalog.setseed({NewSeed()});{Prepared}";
         var answer = await ServerQuery.AskAsync(server, sql);
         if (!keepsSequences)
             server.SequencesOf = 0;

@@ -28,12 +28,9 @@ internal static class CockroachCleaning
             error ??= await ServerQuery.RunAsync(server, statement);
         // The schema is looked up in the session's present database, which is the right one again by now.
         error ??= await FindTemporaryTablesAsync(server);
-        if (error is not null)
-            return error;
-        server.Replies.Deallocated(null);
-        return server.Own.Count == 0
-            ? null
-            : await ServerQuery.RunAsync(server, server.Own.ChangesFrom(ParameterValues.Empty));
+        if (error is null)
+            server.Replies.Deallocated(null);
+        return error;
     }
 
     /// <summary>

@@ -4,15 +4,17 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The session parameters of a client or server that dcp keeps equal when a client changes servers: an immutable map
-/// from name to value. Equal sets are replaced by one object when they are compared, so that the next comparison only
-/// compares references.
+/// Settings of a client or a server: an immutable map from name to value. Equal sets are replaced by one object when
+/// they are compared, so that the next comparison only compares references.
 /// </summary>
 internal sealed class ParameterValues
 {
     internal static readonly ParameterValues Empty = new([]);
 
     internal const string Superuser = "is_superuser";
+
+    /// <summary>The value of a setting that a server may or may not have. No client's value equals it.</summary>
+    private const string Unknown = "\0";
 
     /// <summary>
     /// Parameters in which PgBouncer describes itself at a login. A client of dcp gets dcp's own values, even if the
@@ -49,12 +51,6 @@ internal sealed class ParameterValues
         "TimeZone",
     ];
 
-    /// <summary>
-    /// The results of SET SESSION AUTHORIZATION and SET ROLE; absent while the session has its original user.
-    /// </summary>
-    private const string SessionUser = "session_authorization",
-        Role = "role";
-
     /// <summary>Parameters whose values are not case-sensitive.</summary>
     private static readonly string[] s_anyCase =
     [
@@ -79,6 +75,9 @@ internal sealed class ParameterValues
     /// </summary>
     private SqlRules _rules = SqlRules.Unsure;
 
+    /// <summary>The last result of <see cref="WithAll"/>, which clients with the same settings share.</summary>
+    private Tuple<ParameterValues, ParameterValues>? _merged;
+
     private ParameterValues(KeyValuePair<string, string>[] items) => _items = items;
 
     internal int Count => _items.Length;
@@ -102,6 +101,14 @@ internal sealed class ParameterValues
 
     internal ReadOnlySpan<KeyValuePair<string, string>> Items => _items;
 
+    /// <summary>The names and values are the same in every encoding.</summary>
+    internal bool IsAscii => Array.TrueForAll(_items, item => Ascii.IsValid(item.Key) && Ascii.IsValid(item.Value));
+
+    internal IEnumerable<string> Names => _items.Select(item => item.Key);
+
+    internal static ParameterValues Of(IEnumerable<KeyValuePair<string, string>> items) =>
+        items.Aggregate(Empty, (values, item) => values.With(item.Key, item.Value));
+
     internal static bool IsFact(string name) => Array.Exists(s_facts, fact => NamesEqual(fact, name));
 
     internal static bool IsReportedByCockroach(string name) =>
@@ -123,6 +130,25 @@ internal sealed class ParameterValues
 
         return new ParameterValues([.. _items, new(name, value)]);
     }
+
+    /// <summary>The set with all values of another one, which take precedence.</summary>
+    internal ParameterValues WithAll(ParameterValues other)
+    {
+        if (Count == 0 || other.Count == 0)
+            return Count == 0 ? other : this;
+
+        if (_merged is not { } known || !ReferenceEquals(known.Item1, other))
+        {
+            KeyValuePair<string, string>[] all = [.. other._items, .. _items.Where(item => other[item.Key] is null)];
+            _merged = known = new(other, all.Length == other.Count ? other : new ParameterValues(all));
+        }
+
+        return known.Item2;
+    }
+
+    /// <summary>The set with settings that have to be set or reset, whatever the next client wants.</summary>
+    internal ParameterValues WithUnknown(IEnumerable<string> names) =>
+        names.Aggregate(this, (values, name) => values.With(name, Unknown));
 
     internal ParameterValues Without(string name) =>
         this[name] is null ? this : new ParameterValues(Array.FindAll(_items, item => !NamesEqual(item.Key, name)));
@@ -152,23 +178,7 @@ internal sealed class ParameterValues
         return true;
     }
 
-    /// <summary>
-    /// Lists the parameters that differ from <paramref name="present"/>. Those that it has alone get null.
-    /// </summary>
-    internal void ListChanges(ParameterValues present, List<KeyValuePair<string, string?>> changes)
-    {
-        for (var i = 0; i < present._items.Length; i++)
-        {
-            if (!Has(present._items[i], i) && this[present._items[i].Key] is null)
-                changes.Add(new(present._items[i].Key, null));
-        }
-
-        for (var i = 0; i < _items.Length; i++)
-        {
-            if (!present.Has(_items[i], i))
-                changes.Add(new(_items[i].Key, _items[i].Value));
-        }
-    }
+    internal bool Has(string name, string value) => this[name] is { } own && ValuesEqual(name, own, value);
 
     /// <param name="place">The likely place: sets are made from each other, and share their order and their
     /// texts.</param>
@@ -210,59 +220,12 @@ internal sealed class ParameterValues
         return _items.Length == other._items.Length;
     }
 
-    /// <summary>
-    /// The SQL that changes a server's parameters from <paramref name="present"/> to this set. set_config reads a value
-    /// as a startup packet does, while SET would read a list such as search_path as a single name.
-    /// </summary>
-    internal string ChangesFrom(ParameterValues present)
-    {
-        StringBuilder sql = new();
-        // A role may not be allowed to change the other settings, so it is reset first and set last. CockroachDB does
-        // not know the first of these statements, nor the one that it undoes.
-        if (this[SessionUser] is not null || present[SessionUser] is not null)
-            sql.Append("RESET SESSION AUTHORIZATION;");
-        if (HasRole || present.HasRole)
-            sql.Append("RESET ROLE;");
-        foreach (var (name, _) in present._items)
-        {
-            if (this[name] is null && !IsRole(name))
-                sql.Append("RESET ").Append(Quote.Name(name)).Append(';');
-        }
-
-        foreach (var (name, value) in _items)
-        {
-            if (IsRole(name) || (present[name] is { } theirs && ValuesEqual(name, value, theirs)))
-                continue;
-            AppendChange(sql, name, value);
-        }
-
-        if (this[SessionUser] is { } user)
-            AppendChange(sql, SessionUser, user);
-        if (this[Role] is { } role)
-            AppendChange(sql, Role, role);
-        return sql.ToString();
-    }
-
     /// <summary>The set contains SET SESSION AUTHORIZATION or SET ROLE.</summary>
-    internal bool HasRole => this[SessionUser] is not null || this[Role] is not null;
+    internal bool HasRole => this[SettingNames.SessionUser] is not null || this[SettingNames.Role] is not null;
 
     /// <summary>The parameter is the session's user or its role.</summary>
-    internal static bool IsRole(string name) => NamesEqual(name, SessionUser) || NamesEqual(name, Role);
-
-    private static void AppendChange(StringBuilder sql, string name, string value)
-    {
-        sql.Append("SELECT ");
-        AppendCall(sql, name, value, isLocal: false);
-        sql.Append(';');
-    }
-
-    /// <summary>Appends the function call that sets a parameter.</summary>
-    internal static void AppendCall(StringBuilder sql, string name, string value, bool isLocal)
-    {
-        sql.Append("pg_catalog.set_config(");
-        sql.Append(Quote.Text(name)).Append(',').Append(Quote.Text(value));
-        sql.Append(isLocal ? ",true)" : ",false)");
-    }
+    internal static bool IsRole(string name) =>
+        NamesEqual(name, SettingNames.SessionUser) || NamesEqual(name, SettingNames.Role);
 
     private static bool NamesEqual(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 

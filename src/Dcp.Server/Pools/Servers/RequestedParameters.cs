@@ -1,31 +1,24 @@
 namespace Dcp.Server.Pools;
 
-/// <summary>
-/// The startup parameters of a client other than user and database, and the resulting session parameters.
-/// </summary>
+/// <summary>The startup parameters of a client other than user and database, and the resulting session.</summary>
 /// <param name="Requested">Names and values as the client sent them.</param>
-/// <param name="Parameters">All parameters after the login.</param>
-/// <param name="Defaults">The requested parameters in the database's spelling, to which RESET returns.</param>
+/// <param name="Overrides">The settings after the login in the database's spelling, to which RESET returns.</param>
+/// <param name="Defaults">The defaults of the settings that servers report.</param>
 internal sealed record RequestedParameters(
     IReadOnlyList<KeyValuePair<string, string>> Requested,
-    ParameterValues Parameters,
+    ParameterValues Overrides,
     ParameterValues Defaults
 )
 {
-    internal static RequestedParameters Of(
-        IReadOnlyList<KeyValuePair<string, string>> requested,
-        ParameterValues parameters
-    )
-    {
-        var defaults = ParameterValues.Empty;
-        foreach (var (name, value) in requested)
-            defaults = defaults.With(name, parameters[name] ?? value);
-        return new RequestedParameters([.. requested], parameters, defaults);
-    }
+    /// <summary>The values that the client is told.</summary>
+    internal ParameterValues Reported { get; } =
+        Overrides
+            .Names.Where(name => Defaults[name] is not null)
+            .Aggregate(Defaults, (values, name) => values.With(name, Overrides[name]!));
 
-    internal bool IsOf(IReadOnlyList<KeyValuePair<string, string>> requested, ParameterValues parameters)
+    internal bool IsOf(IReadOnlyList<KeyValuePair<string, string>> requested)
     {
-        if (Requested.Count != requested.Count || !Parameters.Matches(parameters))
+        if (Requested.Count != requested.Count)
             return false;
         for (var i = 0; i < Requested.Count; i++)
         {

@@ -14,6 +14,9 @@ internal sealed class ServerAnswer
     /// <summary>The rows, also those before an error.</summary>
     internal List<string?[]> Rows { get; } = [];
 
+    /// <summary>The number of statements that have succeeded.</summary>
+    internal int Completed { get; set; }
+
     /// <summary>The size of the rows.</summary>
     internal int Bytes { get; private set; }
 

@@ -7,10 +7,33 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <content>
-/// The state of the server's session: the parameters that it reports, and those that it only knows from dcp.
+/// The settings of the server's session: the values that it reports, and those that the session has set.
 /// </content>
 internal sealed partial class ServerConnection
 {
+    /// <summary>The settings that the session has set. All others have the database's defaults.</summary>
+    internal ParameterValues Overrides { get; set; } = ParameterValues.Empty;
+
+    /// <summary>The overrides that connect_query and login triggers have made. Every client begins with them.</summary>
+    internal ParameterValues Own { get; set; } = ParameterValues.Empty;
+
+    /// <summary>The last values that the server has reported, whether they are set or defaults.</summary>
+    internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
+
+    /// <summary>A report has arrived since <see cref="Reported"/> was compared with the overrides.</summary>
+    internal bool HasNewReports { get; set; }
+
+    /// <summary>All values that dcp knows.</summary>
+    internal ParameterValues Parameters => Overrides.WithAll(Reported);
+
+    internal SettingDefaults Defaults { get; }
+
+    /// <summary>The custom settings that are defined here, as bits of <see cref="CustomNames.BitOf"/>.</summary>
+    internal ulong DefinedNames { get; set; }
+
+    /// <summary>The <see cref="LogicalClock"/> when the database last checked the session's role.</summary>
+    internal long RoleSetAt { get; set; }
+
     internal void LoggedIn(
         IReadOnlyList<KeyValuePair<string, string>> welcome,
         int processId,
@@ -22,29 +45,15 @@ internal sealed partial class ServerConnection
         ProcessId = processId;
         CancelKey = cancelKey;
         ConnectedAt = Reactor.Now;
-        var parameters = ParameterValues.Empty;
-        foreach (var (name, value) in welcome)
-        {
-            // Skip parameters that are reported only at login: later changes would go unnoticed. They count once a
-            // client has set them.
-            if (IsReported(name))
-                parameters = parameters.With(name, value);
-        }
-
         Superuser = WelcomeValue(ParameterValues.Superuser);
         InRecovery = WelcomeValue(TargetRole.Recovery) is { } recovery ? recovery == "on" : null;
-        Parameters = Defaults = parameters;
-    }
 
-    /// <summary>
-    /// Notes the settings that connect_query has made. From now on they are the server's own, as if it had been started
-    /// with them.
-    /// </summary>
-    internal void Settle(ParameterValues own)
-    {
-        Own = own;
-        foreach (var (name, value) in own.Items)
-            Parameters = Parameters.With(name, value);
+        // CockroachDB reports more parameters at login than it reports later.
+        Reported = Defaults.Reported = ParameterValues
+            .Of(welcome)
+            .Where(name =>
+                !ParameterValues.IsFact(name) && (!IsCockroach || ParameterValues.IsReportedByCockroach(name))
+            );
     }
 
     /// <summary>
@@ -55,23 +64,66 @@ internal sealed partial class ServerConnection
     {
         // If the login began before the host or login changed, this may be a server of another database.
         if (Startup is null && CloseNeeded is null)
-            Parameters = Pool.LoggedIn(Welcome, Own, Parameters);
+            Pool.Learn(this);
     }
 
     /// <summary>Notes that the session has no state of any client any more, except for sequence values.</summary>
     internal void Cleaned()
     {
-        ForgetUnreported();
-        foreach (var (name, value) in Own.Items)
-            Parameters = Parameters.With(name, value);
-        if (Parameters.Matches(Pool.Initial))
-            Parameters = Pool.Initial;
+        Overrides = Own;
+        ReportsAreExplained();
         Dirt = Dirt.None;
         Prepared = PreparedTexts.Empty;
         Channels = ChannelSet.Empty;
     }
 
-    internal bool HasConnectQuery => Pool.Database.Config.ConnectQuery is { Length: > 0 };
+    /// <summary>Notes that these steps give the server these overrides.</summary>
+    internal void Restored(ParameterValues overrides, List<RestoreStep> steps)
+    {
+        Overrides = overrides;
+        if (steps is [.., { Sql: null, Name: { } last }] && ParameterValues.IsRole(last))
+            RoleSetAt = LogicalClock.Next();
+    }
+
+    /// <summary>The overrides with the values of these steps in the server's own spelling.</summary>
+    internal ParameterValues WithReportedSpelling(ParameterValues overrides, List<RestoreStep> steps) =>
+        steps
+            .Where(step => step.Sql is null && IsReported(step.Name!))
+            .Aggregate(overrides, (values, step) => values.With(step.Name!, Reported[step.Name!]!));
+
+    /// <summary>The reported value follows from these overrides and the defaults.</summary>
+    internal bool IsExplained(string name, ParameterValues overrides) =>
+        Reported.Has(name, overrides[name] ?? Defaults.Reported[name]!);
+
+    /// <summary>The same for all reported values.</summary>
+    internal bool IsExplained(ParameterValues overrides)
+    {
+        foreach (var (name, _) in Defaults.Reported.Items)
+        {
+            if (!IsExplained(name, overrides))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Notes that the overrides are certainly complete. Any other reported value is a default, which a reload of the
+    /// database's configuration may have changed.
+    /// </summary>
+    internal void ReportsAreExplained()
+    {
+        HasNewReports = false;
+        var before = Defaults.Reported;
+        foreach (var (name, _) in before.Items)
+        {
+            if (Overrides[name] is null)
+                Defaults.Reported = Defaults.Reported.With(name, Reported[name]!);
+        }
+
+        if (!ReferenceEquals(before, Defaults.Reported) && Pool.Welcome.Count > 0)
+            Pool.LearnDefaults(Defaults.Reported);
+    }
 
     /// <summary>Drops a reply to one of <see cref="Unqueued"/>. False if that statement has failed.</summary>
     internal bool SkipUnqueued(BackendCode code)
@@ -82,22 +134,14 @@ internal sealed partial class ServerConnection
         return code
             is BackendCode.ParseComplete
                 or BackendCode.BindComplete
+                or BackendCode.CloseComplete
                 or BackendCode.DataRow
                 or BackendCode.CommandComplete
                 or BackendCode.NoticeResponse
                 or BackendCode.NotificationResponse;
     }
 
-    /// <summary>Notes that settings were rolled back to these. The server has reported what it reports.</summary>
-    internal void RolledBackTo(ParameterValues before)
-    {
-        foreach (var (name, value) in Parameters.Items)
-            before = IsReported(name) ? before.With(name, value) : before;
-
-        Parameters = before;
-    }
-
-    internal override bool Has(ParameterValues parameters) => Dirt == Dirt.None && parameters.Matches(Parameters);
+    internal override bool Has(ParameterValues parameters) => Dirt == Dirt.None && parameters.Matches(Overrides);
 
     /// <summary>Notes a parameter that the server has reported.</summary>
     internal void Follow(string name, string value)
@@ -112,37 +156,15 @@ internal sealed partial class ServerConnection
         }
 
         if (!ParameterValues.IsFact(name))
-            Parameters = Parameters.With(name, value);
+            (Reported, HasNewReports) = (Reported.With(name, value), true);
     }
 
-    /// <summary>
-    /// Handles a RESET or DISCARD ALL. Parameters that the server does not report may have lost the values that dcp has
-    /// set, and have to be set again.
-    /// </summary>
-    internal void ForgetUnreported()
-    {
-        foreach (var (name, _) in Parameters.Items)
-        {
-            if (!IsReported(name))
-                Parameters = Parameters.Without(name);
-        }
-    }
-
-    /// <summary>Handles the RESET of a single parameter.</summary>
-    internal void ForgetUnreported(string name)
-    {
-        if (!IsReported(name))
-            Parameters = Parameters.Without(name);
-    }
+    /// <summary>Notes a RESET. Overrides that the server does not report may or may not be left.</summary>
+    internal void DoubtUnreported() =>
+        Overrides = Overrides.WithUnknown(Overrides.Names.Where(name => !IsReported(name)));
 
     /// <summary>The server reports changes of this setting. Facts are not settings.</summary>
-    internal bool IsReported(string name)
-    {
-        if (ParameterValues.IsFact(name) || WelcomeValue(name) is null)
-            return false;
-        // CockroachDB reports more parameters at login than it reports later.
-        return !IsCockroach || ParameterValues.IsReportedByCockroach(name);
-    }
+    internal bool IsReported(string name) => Defaults.Reported[name] is not null;
 
     private bool _reportsCockroach;
 
@@ -155,24 +177,13 @@ internal sealed partial class ServerConnection
             _ => _reportsCockroach,
         };
 
-    /// <summary>
-    /// The value only names the user that logged in, which is the state without SET SESSION AUTHORIZATION.
-    /// </summary>
-    internal bool IsOwnUser(string name, string value) =>
-        name == "session_authorization" && value == (WelcomeValue(name) ?? Pool.User.Name);
-
     /// <summary>The value of a parameter that the server reported at its login, including facts.</summary>
-    internal string? WelcomeValue(string name) => WelcomeItem(name)?.Value;
-
-    /// <summary>The spelling in which the server reports a parameter.</summary>
-    internal string ReportedName(string name) => WelcomeItem(name)?.Key ?? name;
-
-    private KeyValuePair<string, string>? WelcomeItem(string name)
+    internal string? WelcomeValue(string name)
     {
         foreach (var item in Welcome)
         {
-            if (string.Equals(item.Key, name, StringComparison.OrdinalIgnoreCase))
-                return item;
+            if (SettingNames.Is(item.Key, name))
+                return item.Value;
         }
 
         return null;
@@ -183,6 +194,15 @@ internal sealed partial class ServerConnection
     {
         while (Statements.TryEvict(limit, out var evicted))
             CloseStatement(evicted);
+    }
+
+    /// <summary>Sends the requests of <see cref="ReplyQueue.Resynchronize"/>.</summary>
+    internal void Resynchronize()
+    {
+        FrontendMessages.WriteClose(Connection!, ObjectKind.Portal, "dcp_resynchronize"u8);
+        FrontendMessages.WriteSync(Connection!);
+        Replies.Resynchronize();
+        Connection!.Flush();
     }
 
     internal void CloseStatement(Statement statement)

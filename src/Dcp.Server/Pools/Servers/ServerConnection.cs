@@ -30,6 +30,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         _firstReactor = reactor;
         StartedAt = ConnectedAt = reactor.Now;
         Id = pool.Set.ConnectionIds.Next();
+        Defaults = new SettingDefaults(this);
     }
 
     internal Pool Pool { get; }
@@ -55,12 +56,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The prepared statements on this server.</summary>
     internal ServerStatements Statements => Replies.Statements;
 
-    /// <summary>The server's present session parameters.</summary>
-    internal ParameterValues Parameters { get; set; } = ParameterValues.Empty;
-
-    /// <summary>The parameters that connect_query has set. Each new login has them, and so does every client.</summary>
-    internal ParameterValues Own { get; private set; } = ParameterValues.Empty;
-
     /// <summary>The statements that clients have prepared by SQL, as they are on this server now.</summary>
     internal PreparedTexts Prepared { get; set; } = PreparedTexts.Empty;
 
@@ -69,6 +64,12 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// values from sequences; 0 for none, or <see cref="SeveralClients"/>.
     /// </summary>
     internal long SequencesOf { get; set; }
+
+    /// <summary>The id of the last client that may have taken a value from a sequence here.</summary>
+    internal long LastWriter { get; set; }
+
+    /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
+    internal bool HasUsedTemporary { get; set; }
 
     /// <summary>The channels that the server listens to.</summary>
     internal ChannelSet Channels { get; set; } = ChannelSet.Empty;
@@ -89,9 +90,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// together with the changes by the client's own request.
     /// </summary>
     internal bool OwesReports { get; set; }
-
-    /// <summary>The reported parameters to which RESET ALL returns.</summary>
-    internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
 
     /// <summary>
     /// Called with the body of each notification that arrives while no relay reads from the server; null if no client
@@ -181,12 +179,15 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         EndPoint = endPoint;
     }
 
-    /// <summary>Notes that the server comes from another process, with its age and these parameters.</summary>
+    /// <summary>Notes that the server comes from another process, with its age and these <see cref="Parameters"/>.</summary>
     internal void TakenOver(TimeSpan age, ParameterValues parameters)
     {
         ConnectedAt -= Reactor.ToTicks(age);
-        Parameters = parameters;
-        HasServed = true;
+        Reported = Reported.Names.Aggregate(Reported, (values, name) =>
+            values.With(name, parameters[name] ?? values[name]!)
+        );
+        Overrides = parameters.Where(name => parameters[name] != Defaults.Reported[name]);
+        HasServed = HasUsedTemporary = true;
         LastLogin = Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.IsAlwaysCleaned ? "" : null;
         Statements.DoubtUnnamed();
     }

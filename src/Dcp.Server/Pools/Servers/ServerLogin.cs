@@ -104,7 +104,11 @@ internal static partial class ServerLogin
             };
         server.Opened(connection, target, endPoint, opened.Tls);
         var failure = await LogInAsync(server, credentials, time.Left)
-            ?? await RunConnectQueryAsync(server, time.Left)
+            ?? (
+                await LoginSettings.LoadAsync(server, time.Left)
+                    ? null
+                    : Unreachable("connect_query left the connection unusable")
+            )
             ?? await LearnEffectsAsync(server);
         if (failure is null)
             await LocalityProbe.LearnAsync(server, member, time.Left);
@@ -225,35 +229,6 @@ internal static partial class ServerLogin
 
         // The next server need not ask again, so clients do not see this error.
         return Away("server was not ready after login");
-    }
-
-    /// <summary>
-    /// Runs connect_query, and asks for the settings that it has made. If the query fails, this is only logged. Null if
-    /// the server can be used.
-    /// </summary>
-    internal static async Task<LoginFailed?> RunConnectQueryAsync(ServerConnection server, TimeSpan limit)
-    {
-        if (server.Startup is not null || server.Pool.Database.Config.ConnectQuery is not { Length: > 0 } query)
-            return null;
-        CommonLimit time = new(server.Reactor.Clock, limit);
-        if (await ServerQuery.RunAsync(server, query, limit) is { } error)
-            server.Pool.Set.Log.ConnectQueryFailed(server.LogName, error.Message);
-        // Reading the text adds the custom settings that it names.
-        var names = server.Pool.Database.Effects.Custom;
-        TextFacts.Of(Encoding.UTF8.GetBytes(query), SqlRules.Standard, KnownNames.Trusting(names, routesReads: false));
-        var question = StateQuestion.Of(StateEffects.Settings, names.All, server.IsCockroach);
-        var answer = server.IsUsable ? await ServerQuery.AskAsync(server, question, time.Left) : new ServerAnswer();
-        if (!server.IsUsable || answer.Error?.IsFatal == true)
-            return Unreachable("connect_query left the connection unusable");
-        var own = ParameterValues.Empty;
-        foreach (var (name, value) in new StateAnswer(answer.Rows).Settings)
-        {
-            if (!server.IsOwnUser(name, value))
-                own = own.With(name, value);
-        }
-
-        server.Settle(own);
-        return null;
     }
 
     /// <summary>

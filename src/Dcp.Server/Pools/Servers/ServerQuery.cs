@@ -97,11 +97,15 @@ internal static class ServerQuery
     }
 
     /// <summary>Ends a batch of messages that the caller has written, and waits for their replies.</summary>
-    internal static Task<ErrorFields?> SyncAsync(ServerConnection server)
+    internal static async Task<ErrorFields?> SyncAsync(ServerConnection server) =>
+        (await FinishBatchAsync(server)).Error;
+
+    /// <inheritdoc cref="SyncAsync"/>
+    internal static Task<ServerAnswer> FinishBatchAsync(ServerConnection server)
     {
         FrontendMessages.WriteSync(server.Connection!);
         server.Replies.Sent(Request.Sync);
-        return AwaitAsync(server, null, null);
+        return AwaitRowsAsync(server, null);
     }
 
     /// <summary>Reads and drops the rest of an answer that was meant for another reader.</summary>
@@ -214,8 +218,10 @@ internal static class ServerQuery
             case BackendCode.NotificationResponse:
                 server.Notified?.Invoke(body);
                 break;
-            case BackendCode.CommandComplete when CommandTag.TakesAllStatements(body):
-                server.Replies.Deallocated(null);
+            case BackendCode.CommandComplete:
+                answer?.Completed += 1;
+                if (CommandTag.TakesAllStatements(body))
+                    server.Replies.Deallocated(null);
                 break;
         }
 

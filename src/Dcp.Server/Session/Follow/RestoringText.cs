@@ -141,8 +141,7 @@ internal sealed class RestoringText : Rewording
     {
         if (!Ascii.IsValid(name) || !Ascii.IsValid(value))
             return;
-        sql.Append("SELECT ");
-        ParameterValues.AppendCall(sql, name, value, isLocal);
-        sql.Append(" AS ").Append(s_column).Append(';');
+        var local = isLocal ? "true" : "false";
+        sql.Append($"SELECT pg_catalog.set_config({Quote.Text(name)},{Quote.Text(value)},{local}) AS {s_column};");
     }
 }

@@ -95,7 +95,8 @@ internal sealed record SessionMove(string State, bool IsRestricted)
         {
             session.Moving = null;
             session.Lease.Tried();
-            (server.Parameters, server.Prepared) = (session.Parameters, session.Prepared);
+            (server.Overrides, server.Prepared) = (session.Overrides, session.Prepared);
+            (server.Reported, server.RoleSetAt) = (session.Reported, LogicalClock.Next());
             return true;
         }
 

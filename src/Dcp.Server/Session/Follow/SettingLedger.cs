@@ -4,20 +4,17 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The changes of settings since the session's state was last settled. Their result follows from the texts, the command
-/// tags and the way the transaction ended, so the server is only asked for values that no text shows. If the result is
-/// in doubt, the server lists all its settings.
+/// The changes of settings since the session's state was last settled. A change counts only if the database has run it
+/// without an error and committed it. The server is asked for every other value, and if even the names are in doubt,
+/// it lists all its settings.
 /// </summary>
 internal sealed class SettingLedger
 {
     /// <summary>Limit of entries, and of the settings among them that are asked for by name.</summary>
-    private const int Most = 1000,
-        MostAsked = 16;
+    private const int MaxEntries = 1000,
+        MaxAsked = 16;
 
     private readonly List<Entry> _entries = [];
-
-    /// <summary>The client's settings before the first entry.</summary>
-    private ParameterValues _before = ParameterValues.Empty;
     private RelayEvents _heard;
     private bool _isInDoubt;
 
@@ -27,17 +24,29 @@ internal sealed class SettingLedger
     /// <summary>The last entries are those of a portal that is bound, and not executed yet.</summary>
     private bool _awaitsExecute;
 
-    /// <summary>Nothing of the entries is left, because their block was not committed.</summary>
-    private bool IsUndone => !_isOutsideBlock && (_heard & RelayEvents.Committed) == 0;
-
-    private bool HasSucceeded => (_heard & (RelayEvents.Failed | RelayEvents.RolledBack)) == 0 && !_awaitsExecute;
+    /// <summary>An entry may have been skipped after an error, or rolled back by a procedure.</summary>
+    private bool _isUnconfirmed;
 
     /// <summary>The last entry is a DISCARD ALL that has succeeded, so the session has no state at all.</summary>
     internal bool IsDiscarded => !_isInDoubt && HasSucceeded && _entries is [.., { Kind: StepKind.DiscardAll }];
 
     /// <summary>All settings were reset, and none with an unknown name was set since.</summary>
-    internal bool IsReset =>
-        !_isInDoubt && HasSucceeded && !IsUndone && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
+    internal bool IsReset => !_isInDoubt && HasSucceeded && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
+
+    /// <summary>The outcome of the transaction may tell a value, and so spare a question.</summary>
+    internal bool HasDirectChanges => _entries.Exists(entry => entry.IsDirect);
+
+    internal bool ChangesRole => _entries.Exists(entry => entry.IsOfRole);
+
+    /// <summary>The database has checked the role that the entries end with.</summary>
+    internal bool HasSetRole =>
+        !_isInDoubt && HasSucceeded && _entries.FindLast(entry => entry.IsOfRole) is { Value: not null };
+
+    private bool HasSucceeded =>
+        (_heard & (RelayEvents.Failed | RelayEvents.RolledBack)) == 0
+        && (_isOutsideBlock || (_heard & RelayEvents.Committed) != 0 || _entries.Count == 0)
+        && !_awaitsExecute
+        && !_isUnconfirmed;
 
     /// <summary>After a RESET: it may be the last change of this setting. True if no entry shows the RESET.</summary>
     internal bool MayHaveReset(string name) =>
@@ -45,17 +54,19 @@ internal sealed class SettingLedger
             ? _entries[last].Kind != StepKind.Set
             : _entries.TrueForAll(entry => entry.Kind == StepKind.Set);
 
-    /// <summary>Notes a change.</summary>
-    /// <param name="value">Null if only the server knows it.</param>
-    /// <param name="isInBlock">The statement certainly runs in the transaction block that ends last.</param>
-    internal void Add(ParameterValues present, StepKind kind, string? name, string? value, bool isInBlock)
-    {
-        if (_entries.Count == 0)
-            _before = present;
+    /// <summary>A statement or its code may have set this setting.</summary>
+    internal bool MaySet(string name) => _entries.Exists(entry => entry.Sets(name));
 
+    /// <summary>A statement of the client itself sets this setting, with the privileges that the session had before.</summary>
+    internal bool SetsDirectly(string name) =>
+        !ChangesRole && _entries.FindLast(entry => entry.Sets(name)) is { IsDirect: true };
+
+    /// <summary>Notes a change.</summary>
+    /// <param name="isInBlock">The statement certainly runs in the transaction block that ends last.</param>
+    internal void Add(in Entry entry, bool isInBlock)
+    {
         _isOutsideBlock |= !isInBlock;
-        Entry entry = new(kind, name, value);
-        if (_entries.Count == Most)
+        if (_entries.Count == MaxEntries)
             _isInDoubt = true;
         else if (_entries.Count == 0 || _entries[^1] != entry)
             _entries.Add(entry);
@@ -63,6 +74,9 @@ internal sealed class SettingLedger
 
     /// <summary>Notes a change that the entries do not show.</summary>
     internal void Doubt() => _isInDoubt = true;
+
+    /// <summary>Notes that the entries so far may have no effect, even if no error follows.</summary>
+    internal void Unconfirm() => _isUnconfirmed |= _entries.Count > 0;
 
     /// <summary>Notes a statement that is sent. The one before it has run, or never will.</summary>
     internal void Next() => _isInDoubt |= _awaitsExecute;
@@ -81,102 +95,97 @@ internal sealed class SettingLedger
     internal void Clear()
     {
         _entries.Clear();
-        _before = ParameterValues.Empty;
         _heard = RelayEvents.None;
-        _isInDoubt = _isOutsideBlock = _awaitsExecute = false;
+        _isInDoubt = _isOutsideBlock = _awaitsExecute = _isUnconfirmed = false;
     }
 
     /// <summary>The settings that the server has to be asked for by name; null if it has to list all.</summary>
-    internal string[]? Unknown(ServerConnection server)
+    internal string[]? Unknown(ServerConnection server, KnownNames known)
     {
         if (_isInDoubt)
             return null;
 
-        if (IsUndone)
+        if (IsUndone(server))
             return [];
 
         List<string>? names = null;
         var resets = false;
-        foreach (var (kind, name, value) in _entries)
+        foreach (var entry in _entries)
         {
+            var (kind, name, _, _) = entry;
             resets |= kind != StepKind.Set;
 
-            // A value does not show whether it was set, except that a custom setting is empty otherwise.
+            // Some versions of CockroachDB reset the role with everything else.
+            if (name is null && server.IsCockroach && server.Overrides.HasRole)
+                return null;
+
             if (!HasSucceeded && (kind != StepKind.Set || !SettingNames.IsCustom(name!)))
                 return null;
 
-            var isKnown =
-                kind != StepKind.Set
-                || (HasSucceeded && value is not null && !server.IsCockroach)
-                || server.IsReported(name!);
-            if (!isKnown && SettingNames.Is(name!, SettingNames.SessionUser))
+            if (kind != StepKind.Set || IsConfirmed(entry, server) || server.IsReported(name!))
+                continue;
+
+            if (SettingNames.Is(name!, SettingNames.SessionUser) || known.NeedsPrivilege(name!))
                 return null;
 
-            if (!isKnown && !(names ??= []).Contains(name!))
+            if (!(names ??= []).Contains(name!))
                 names.Add(name!);
         }
 
         return names is null ? []
-            : resets || names.Count > MostAsked ? null
+            : resets || names.Count > MaxAsked ? null
             : [.. names];
     }
 
-    /// <summary>Completes the answer to a question for <see cref="Unknown"/> with all other settings.</summary>
-    internal void Complete(StateAnswer answer, string[] asked, ServerConnection server, ParameterValues present)
+    /// <summary>Applies the entries to the session's earlier overrides.</summary>
+    /// <param name="observed">Receives the reported settings that an entry may or may not have set.</param>
+    internal ParameterValues Apply(ParameterValues values, ServerConnection server, Dictionary<string, string> observed)
     {
-        KeyValuePair<string, string>[] told = asked.Length == 0 ? [] : [.. answer.Settings];
-        foreach (var (name, value) in (_entries.Count > 0 ? _before : present).Items)
-            answer.Set(name, value);
+        if (IsUndone(server))
+            return values;
 
-        if (IsUndone)
-            return;
-
+        var hadRole = values.HasRole;
         foreach (var entry in _entries)
-            Apply(answer, entry, server);
+        {
+            var (kind, name, value, _) = entry;
 
-        foreach (var name in asked)
-            answer.Settings.Remove(name);
+            // Another session user has no role.
+            if (name is not null && SettingNames.Is(name, SettingNames.SessionUser))
+                values = values.Without(SettingNames.Role);
 
-        foreach (var (name, value) in told)
-            answer.Set(name, value);
+            var reported = name is null || !server.IsReported(name) ? null : server.Reported[name];
+            if (kind == StepKind.Set && reported is not null && !entry.IsDirect)
+                observed[name!] = reported;
+            else if (kind == StepKind.Set && (reported is not null || IsConfirmed(entry, server)))
+                values = values.With(name!, reported ?? value!);
+            else if (kind == StepKind.Reset)
+                values = values.Without(name!);
+            else if (kind != StepKind.Set)
+                values = kind == StepKind.DiscardAll ? ParameterValues.Empty : values.Where(ParameterValues.IsRole);
+        }
 
-        if (HasSucceeded && !_before.HasRole && !_entries.Exists(entry => entry.IsOfRole))
-            Remember(server, answer);
+        if (HasSucceeded && !hadRole && !ChangesRole && !server.IsCockroach)
+            Remember(server, values);
+
+        return values;
     }
 
-    private static void Apply(StateAnswer answer, Entry entry, ServerConnection server)
-    {
-        var (kind, name, value) = entry;
-        var settings = answer.Settings;
+    /// <summary>The entries' block was rolled back, on a database that undoes settings then. CockroachDB does not.</summary>
+    private bool IsUndone(ServerConnection server) =>
+        !_isOutsideBlock
+        && (_heard & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack
+        && !server.IsCockroach;
 
-        // Another session user has no role.
-        if (name is not null && SettingNames.Is(name, SettingNames.SessionUser))
-            settings.Remove(SettingNames.Role);
-
-        if (kind == StepKind.Reset)
-        {
-            settings.Remove(name!);
-        }
-        else if (kind == StepKind.Set)
-        {
-            answer.Set(name!, (server.IsReported(name!) ? server.Parameters[name!] : value) ?? "");
-        }
-        else
-        {
-            foreach (
-                var other in settings.Keys.Where(key => kind == StepKind.DiscardAll || !ParameterValues.IsRole(key))
-            )
-                settings.Remove(other);
-        }
-    }
+    private bool IsConfirmed(in Entry entry, ServerConnection server) =>
+        entry.Value is not null && HasSucceeded && !server.IsCockroach;
 
     /// <summary>Notes the statements that the server has accepted, so that they need no server the next time.</summary>
-    private void Remember(ServerConnection server, StateAnswer answer)
+    private void Remember(ServerConnection server, ParameterValues values)
     {
         var (database, user) = (server.Pool.Database, server.Pool.User.Name);
-        for (var i = Math.Max(0, _entries.Count - MostAsked); i < _entries.Count; i++)
+        for (var i = Math.Max(0, _entries.Count - MaxAsked); i < _entries.Count; i++)
         {
-            var (kind, name, value) = _entries[i];
+            var (kind, name, value, _) = _entries[i];
             if (name is null || (kind == StepKind.Set && value is null))
                 continue;
 
@@ -185,17 +194,21 @@ internal sealed class SettingLedger
                 i == _entries.Count - 1
                 || !_entries[(i + 1)..].Exists(other => other.Name is null || SettingNames.Is(other.Name, name));
             if (kind == StepKind.Reset || isLast)
-                database.Accepted.Add(
-                    user,
-                    name,
-                    value,
-                    kind == StepKind.Set ? answer.Settings.GetValueOrDefault(name) : null
-                );
+                database.Accepted.Add(user, name, value, kind == StepKind.Set ? values[name] : null);
         }
     }
 
-    private readonly record struct Entry(StepKind Kind, string? Name, string? Value)
+    /// <param name="Value">Null if only the server knows it.</param>
+    /// <param name="IsDirect">The client's own statement makes the change exactly once if it succeeds.</param>
+    internal readonly record struct Entry(
+        StepKind Kind,
+        string? Name = null,
+        string? Value = null,
+        bool IsDirect = false
+    )
     {
         internal bool IsOfRole => Name is not null && ParameterValues.IsRole(Name);
+
+        internal bool Sets(string name) => Kind == StepKind.Set && Name is not null && SettingNames.Is(Name, name);
     }
 }

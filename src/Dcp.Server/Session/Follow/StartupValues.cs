@@ -11,38 +11,30 @@ namespace Dcp.Server.Session;
 /// a RESET, before the client learns that its request is complete, and does not report any other value meanwhile.
 /// Settings of connect_query count as startup parameters too.
 /// </summary>
-internal sealed class StartupValues
+/// <param name="values">The client's overrides at the end of its login.</param>
+/// <param name="asks">The server can be asked which parameters it has lost. Otherwise all are set that it may have
+/// lost.</param>
+internal sealed class StartupValues(ParameterValues values, bool asks)
 {
     /// <summary>Limit of prepared statements that are remembered.</summary>
     private const int MostPrepared = 1000;
 
-    private readonly ParameterValues _values;
-    private readonly bool _asks;
-    private ParameterValues? _lookedAt;
-    private ParameterValues? _lookedAtInitial;
-    private bool _isHidden;
-
-    /// <summary>The effect of the present request if it changes a single setting, and what else it may do.</summary>
+    /// <summary>The effect of the present request if it changes a single setting.</summary>
     private SessionStep? _sole;
     private bool _mayReset;
-    private bool _resetsRole;
 
     /// <summary>The parameters that the server has lost, as far as known.</summary>
     private bool _areAllLost;
     private string? _onlyLost;
-    private bool _isRoleLost;
 
     /// <summary>
-    /// Names of the client's prepared statements that may be a RESET, where <see cref="StatementRelay"/> does not
-    /// follow them. The value says whether a role may be reset.
+    /// The parameters that pg_settings does not list, and whose last change may be a RESET. Their values alone cannot
+    /// show that: the client may have set one to the database's default, as in SET app.tenant = ''.
     /// </summary>
-    private Dictionary<string, bool>? _prepared;
+    private HashSet<string>? _reset;
 
-    private StartupValues(ParameterValues values, bool asks)
-    {
-        _values = values;
-        _asks = asks;
-    }
+    /// <summary>The client's prepared statements that may reset a parameter or set an unlisted one, by name.</summary>
+    private Dictionary<string, TextFacts>? _prepared;
 
     /// <summary>
     /// The server may have lost some of the parameters. They have to be set again before its next request.
@@ -50,23 +42,7 @@ internal sealed class StartupValues
     internal bool AreLost { get; private set; }
 
     /// <summary>The parameters, in the database's spelling.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Items => _values.Items.ToArray();
-
-    /// <param name="request">The client's startup parameters.</param>
-    /// <param name="own">The settings that all servers of the pool have from connect_query.</param>
-    /// <param name="asks">The server can be asked which parameters it has lost. Otherwise all are set that it may have
-    /// lost.</param>
-    internal static StartupValues? Of(RequestedParameters request, ParameterValues own, bool asks)
-    {
-        var values = request.Defaults;
-        foreach (var (name, value) in own.Items)
-        {
-            if (values[name] is null)
-                values = values.With(name, value);
-        }
-
-        return values.Count == 0 ? null : new StartupValues(values, asks);
-    }
+    internal ParameterValues Values => values;
 
     /// <summary>
     /// The request in front has to wait until the server is quiet, because it may reset parameters, or because an
@@ -78,98 +54,112 @@ internal sealed class StartupValues
         if (AreLost && (server.Replies.IsBusy || CanGive(server)))
             return true;
 
-        return _asks
-            && (facts.MayReset || (type == FrontendCode.Bind && _prepared is not null && IsPrepared(body, out _)));
+        return asks && (MayReset(facts) || (type == FrontendCode.Bind && MayReset(FactsOf(body))));
     }
 
     /// <summary>Notes a Parse for the server, whose statement may be a RESET.</summary>
     internal void Parses(ReadOnlySpan<byte> body, in TextFacts facts)
     {
-        if ((!facts.MayReset && _prepared is null) || !StatementHead.TryRead(FrontendCode.Parse, body, out var head))
+        var matters = MayReset(facts) || SetsUnlisted(facts);
+        if ((!matters && _prepared is null) || !StatementHead.TryRead(FrontendCode.Parse, body, out var head))
             return;
 
         var key = Encoding.UTF8.GetString(head.Name);
-        if (!facts.MayReset)
+        if (!matters)
             _prepared!.Remove(key);
         else if (_prepared is not { Count: >= MostPrepared })
-            (_prepared ??= [])[key] = _values.HasRole && ResetsRole(facts);
+            (_prepared ??= [])[key] = facts;
     }
 
     /// <summary>Notes a Bind for the server.</summary>
-    internal void Binds(ReadOnlySpan<byte> body)
+    internal void Binds(ServerConnection server, ReadOnlySpan<byte> body)
     {
-        if (_prepared is null || !IsPrepared(body, out var ofRole))
-            return;
-
-        _mayReset = true;
-        _resetsRole |= ofRole;
+        if (_prepared is not null)
+            Runs(FactsOf(body), isAlone: false, server.IsCockroach);
     }
 
     /// <summary>
     /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
     /// null if the query can be sent as it is.
     /// </summary>
-    internal RestoringText? Reworded(ReadOnlySpan<byte> sql, in TextFacts facts) =>
-        facts.MayReset && !facts.Has(TextTraits.Answerable) ? RestoringText.Of(sql, _values) : null;
+    /// <param name="names">Settings that need a privilege are left for afterwards, because the role may lack it.</param>
+    internal RestoringText? Reworded(ReadOnlySpan<byte> sql, in TextFacts facts, KnownNames names) =>
+        facts.MayReset && !facts.Has(TextTraits.Answerable)
+            ? RestoringText.Of(sql, values.Where(name => !names.NeedsPrivilege(name)))
+            : null;
 
-    /// <summary>Notes a query that may reset parameters.</summary>
+    /// <summary>Notes a statement that is sent.</summary>
     /// <param name="isAlone">The server runs nothing else until it has answered.</param>
-    internal void Runs(in TextFacts facts, bool isAlone)
+    internal void Runs(in TextFacts facts, bool isAlone, bool isCockroach)
     {
+        if (facts.Details is null && !facts.CodeMayReset)
+            return;
+
+        foreach (var step in facts.Steps)
+            Note(step, isCockroach);
+
+        if (facts.CodeMayReset)
+        {
+            (AreLost, _onlyLost) = (true, null);
+            var resetsAll = (facts.Indirect & StateEffects.AnySetting) != 0;
+            foreach (var name in (facts.Indirect & StateEffects.Resets) == 0 ? [] : values.Names)
+            {
+                if (
+                    (resetsAll && !ParameterValues.IsRole(name))
+                    || facts.Details?.Settings.Contains(name, StringComparer.OrdinalIgnoreCase) == true
+                )
+                    NoteReset(name);
+            }
+        }
+
         if (!facts.MayReset)
             return;
 
         _mayReset = true;
-        _resetsRole |= _values.HasRole && ResetsRole(facts);
         var isSole =
             isAlone
             && facts.Has(TextTraits.Answerable)
-            && facts.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var name }]
-            && (name is null || !(ParameterValues.IsRole(name) || SettingNames.Is(name, SettingNames.Encoding)));
+            && facts.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var only }]
+            && (only is null || !(ParameterValues.IsRole(only) || SettingNames.Is(only, SettingNames.Encoding)));
         _sole = isSole ? facts.Steps[0] : null;
     }
 
-    /// <summary>
-    /// The text ends with the session's default role (RESET ROLE). The database reports the same for SET ROLE NONE: in
-    /// both cases, that there is no role. A change of the session's user also resets the role.
-    /// </summary>
-    internal static bool ResetsRole(in TextFacts facts)
+    /// <summary>Notes a set_config with NULL, which resets a setting without a command tag that says so.</summary>
+    internal void ResetsSilently(string name)
     {
-        var resets = false;
-        foreach (var step in facts.Steps)
-        {
-            if (step.Kind == StepKind.DiscardAll || (step.Name.Text is { } name && ParameterValues.IsRole(name)))
-                resets = step.Kind != StepKind.Set;
-        }
+        if (!Has(name))
+            return;
 
-        return resets;
+        (AreLost, _onlyLost) = (true, null);
+        NoteReset(name);
     }
 
     /// <summary>Notes that the server has answered, and owes no reply.</summary>
-    internal void Answered(ServerConnection server, RelayEvents news)
+    internal void Answered(RelayEvents news)
     {
-        var (sole, mayReset, resetsRole) = (_sole, _mayReset, _resetsRole);
-        _sole = null;
-        _mayReset = _resetsRole = false;
+        var (sole, mayReset) = (_sole, _mayReset);
+        (_sole, _mayReset) = (null, false);
         var isReset = (news & (RelayEvents.Reset | RelayEvents.Discarded)) != 0;
         if (!isReset && !(mayReset && (news & RelayEvents.Set) != 0))
             return;
-        if (sole is { } known)
-        {
-            LoseBy(server, known);
-            return;
-        }
 
-        if (isReset)
-            server.ForgetUnreported();
-        _onlyLost = null;
-        AreLost = true;
-        _isRoleLost |= resetsRole;
-        _areAllLost |= (news & RelayEvents.Discarded) != 0;
-        _isRoleLost |= _areAllLost;
+        var name = sole?.Name.Text;
+        if (name is not null && !Has(name))
+            return;
+
+        // RESET ALL does not change a role.
+        _areAllLost |= (news & RelayEvents.Discarded) != 0 || (sole is not null && name is null && !values.HasRole);
+        (AreLost, _onlyLost) = (true, AreLost ? null : name);
     }
 
-    internal bool Has(string name) => _values[name] is not null;
+    internal bool Has(string name) => values[name] is not null;
+
+    /// <summary>The last change of this parameter, which pg_settings does not list, may be a RESET.</summary>
+    internal bool MayHaveReset(string name) => AreLost && _reset?.Contains(name) == true;
+
+    /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
+    internal bool IsLost(ServerConnection server, string name, string value) =>
+        MayHaveReset(name) && (server.Defaults[name] ?? value) == value;
 
     /// <summary>The parameters can be set on the server now.</summary>
     internal bool CanGive(ServerConnection server) =>
@@ -182,28 +172,32 @@ internal sealed class StartupValues
     internal async Task<bool> GiveAgainAsync(ClientSession session)
     {
         var server = session.Lease.Server!;
-        if (!_asks)
+        if (!asks)
         {
             Given();
-            return session.Parameters.Matches(server.Parameters) || await Prepare.RunAsync(session);
+            return session.Overrides.Matches(server.Overrides) || await Prepare.RunAsync(session);
         }
 
-        StateAnswer answer = new([]);
-        ErrorFields? error = null;
+        var (lost, error) = (
+            values.Where(name => _areAllLost || SettingNames.Is(name, _onlyLost ?? "")),
+            (ErrorFields?)null
+        );
         if (!_areAllLost && _onlyLost is null)
-            (answer, error) = await StateQuery.AskSettingsAsync(session, server);
-        var lost = LostOf(server, answer);
-        if (error is null && lost.Count > 0)
-            error = await ServerQuery.RunAsync(server, lost.ChangesFrom(ParameterValues.Empty));
+        {
+            (var answer, error) = await StateQuery.AskSettingsAsync(session, server);
+            lost = values.Where(name =>
+                SettingNames.IsUnlisted(name)
+                    ? IsLost(server, name, answer.Settings.GetValueOrDefault(name, ""))
+                    : !answer.Settings.ContainsKey(name)
+            );
+        }
+
+        error ??= await SettingsRestore.SetAsLoginAsync(server, lost);
         // The server has them now, which no statement of the client shows.
-        session.FollowedState?.Ledger?.Doubt();
+        if (lost.Count > 0)
+            session.FollowedState?.Ledger?.Doubt();
         if (error is not null)
             return session.Lease.Break("could not restore startup parameters", error);
-        foreach (var (name, _) in _values.Items)
-        {
-            if (!server.IsReported(name) && (lost[name] ?? answer.Settings.GetValueOrDefault(name)) is { } given)
-                server.Parameters = server.Parameters.With(name, given);
-        }
 
         Given();
         return true;
@@ -212,86 +206,54 @@ internal sealed class StartupValues
     /// <summary>Notes that the client's next server will have all parameters.</summary>
     internal void Given()
     {
-        AreLost = _areAllLost = _isRoleLost = false;
+        AreLost = _areAllLost = false;
         _onlyLost = null;
+        _reset?.Clear();
     }
 
-    /// <summary>
-    /// The client has set one of its parameters to the database's default. The database does not report a RESET of such
-    /// a parameter, and on a server without the client's value it does not look as if it had been set.
-    /// </summary>
-    internal bool IsHidden(ServerConnection server, ParameterValues parameters)
-    {
-        var initial = server.Pool.Initial;
-        if (ReferenceEquals(parameters, _lookedAt) && ReferenceEquals(initial, _lookedAtInitial))
-            return _isHidden;
-        (_lookedAt, _lookedAtInitial, _isHidden) = (parameters, initial, false);
-        foreach (var (name, value) in _values.Items)
-            _isHidden |= IsHidden(initial, parameters, name, value);
-        return _isHidden;
-    }
+    private static bool MayReset(in TextFacts facts) => facts.MayReset || facts.CodeMayReset;
 
-    /// <summary>
-    /// Removes the parameters for which <see cref="IsHidden(ServerConnection, ParameterValues)"/> is true.
-    /// </summary>
-    internal ParameterValues WithoutHidden(ServerConnection server, ParameterValues client, ParameterValues of)
+    private bool SetsUnlisted(in TextFacts facts)
     {
-        var initial = server.Pool.Initial;
-        foreach (var (name, value) in _values.Items)
+        foreach (var step in facts.Steps)
         {
-            if (IsHidden(initial, client, name, value))
-                of = of.Without(name);
+            if (step.Name.Text is { } name && SettingNames.IsUnlisted(name) && Has(name))
+                return true;
         }
 
-        return of;
+        return false;
     }
 
-    /// <summary>If the server does not have this parameter, then because it was reset.</summary>
-    internal bool MayBeLost(string name) => _isRoleLost || !ParameterValues.IsRole(name);
-
-    private static bool IsHidden(ParameterValues initial, ParameterValues client, string name, string own) =>
-        client[name] is { } present && present != own && initial[name] == present;
-
-    private ParameterValues LostOf(ServerConnection server, StateAnswer answer)
+    private void Note(in SessionStep step, bool isCockroach)
     {
-        var lost = ParameterValues.Empty;
-        foreach (var (name, value) in _values.Items)
-        {
-            if (_onlyLost is { } only && !string.Equals(name, only, StringComparison.OrdinalIgnoreCase))
-                continue;
-            var isThere =
-                answer.Settings.ContainsKey(name) || (server.IsReported(name) && server.Parameters[name] == value);
-            if (MayBeLost(name) && !isThere)
-                lost = lost.With(name, value);
-        }
+        // Any change of the session's user changes its role.
+        var name = step.Name.Text is { } given && ParameterValues.IsRole(given) ? SettingNames.Role : step.Name.Text;
+        if (name is not null && step is { Kind: StepKind.Reset, IsUncertain: true })
+            ResetsSilently(name);
+        else if (name is not null && step.Kind == StepKind.Reset)
+            NoteReset(name);
+        else if (name is not null && step is { Kind: StepKind.Set, IsUncertain: false })
+            _reset?.Remove(name);
 
-        return lost;
+        if (step.Kind is not (StepKind.ResetAll or StepKind.DiscardAll))
+            return;
+
+        // Some versions of CockroachDB reset the role with everything else.
+        foreach (var other in values.Names)
+        {
+            if (step.Kind == StepKind.DiscardAll || isCockroach || !ParameterValues.IsRole(other))
+                NoteReset(other);
+        }
     }
 
-    private void LoseBy(ServerConnection server, SessionStep done)
+    private void NoteReset(string name)
     {
-        if (done.Name.Text is not { } name)
-        {
-            server.ForgetUnreported();
-            // RESET ALL does not change a role.
-            _areAllLost |= !_values.HasRole;
-            _onlyLost = null;
-        }
-        else
-        {
-            server.ForgetUnreported(name);
-            if (_values[name] is null)
-                return;
-            _onlyLost = AreLost ? null : name;
-        }
-
-        AreLost = true;
+        if (SettingNames.IsUnlisted(name) && Has(name))
+            (_reset ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
     }
 
-    private bool IsPrepared(ReadOnlySpan<byte> bind, out bool ofRole)
-    {
-        ofRole = false;
-        return StatementHead.TryRead(FrontendCode.Bind, bind, out var head)
-            && _prepared!.TryGetValue(Encoding.UTF8.GetString(head.Name), out ofRole);
-    }
+    private TextFacts FactsOf(ReadOnlySpan<byte> bind) =>
+        _prepared is not null && StatementHead.TryRead(FrontendCode.Bind, bind, out var head)
+            ? _prepared.GetValueOrDefault(Encoding.UTF8.GetString(head.Name))
+            : default;
 }

@@ -56,11 +56,19 @@ internal static class StateQuery
         if (error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false })
             (plan, answer, error) = await WithNewNamesAsync(session, server, plan, answer);
 
-        var hash = answer.Fingerprint;
-        if (error is null && hash is not null && server.Pool.Listings.IsUnchanged(state.Cause, hash, server.Parameters))
+        if (
+            error is null
+            && answer.Fingerprint is { } hash
+            && server.Pool.Listings.IsUnchanged(state.Cause, hash, server.Overrides)
+        )
             about &= ~StateEffects.Settings;
-        else if (error is null && (about & StateEffects.Settings) != 0)
-            error = await CompleteAsync(session, server, plan, answer);
+
+        var before = session.Overrides;
+        if (error is null && server.IsUsable && (about & StateEffects.Settings) != 0)
+            error = await SettleSettingsAsync(session, server, plan, answer);
+
+        if (error is null && (about & StateEffects.Prepares) != 0)
+            state.Prepares.Apply(session, server, answer, state.Seen, before);
 
         var isReset = plan.Asked is not null && state.Ledger is { IsReset: true };
         var seen = state.TakeSeen();
@@ -79,15 +87,7 @@ internal static class StateQuery
         if (error is not null || !server.Replies.IsInSync || !server.Connection!.IsAlive)
             return GiveUp(session, server, error);
 
-        // A client cannot keep what it has set there.
-        if (server.Pool.Database.Config.Identity.Setting is { } signed)
-            answer.Settings.Remove(signed);
-
         Listening.Attend(session, server);
-        Apply(session, server, about, answer);
-        if (hash is not null && (about & StateEffects.Settings) != 0)
-            server.Pool.Listings.AddHash(state.Cause, hash, server.Parameters);
-
         session.StartupValues?.Given();
         var kept = state.Pins & ~about & ~(isReset ? StateEffects.HiddenName : StateEffects.None);
         var found = answer.Found | (seen & StateEffects.Keeps) | Hidden(session, seen, answer);
@@ -115,46 +115,40 @@ internal static class StateQuery
         return (again, second, error);
     }
 
-    /// <summary>Gives the answer all settings: from the ledger, or from a list if the answer leaves a doubt.</summary>
-    private static async ValueTask<ErrorFields?> CompleteAsync(
+    /// <summary>Finds the server's overrides: from the ledger, or from a list if that leaves a doubt.</summary>
+    private static async ValueTask<ErrorFields?> SettleSettingsAsync(
         ClientSession session,
         ServerConnection server,
         Plan plan,
         StateAnswer answer
     )
     {
-        if (plan.Asked is null && answer.Fingerprint is null)
-            return null;
-
-        var listings = server.Pool.Listings;
-        List<(string Name, string Value)>? doubted = null;
-        foreach (var name in server.IsCockroach ? [] : plan.Asked ?? [])
+        var present = plan.Asked is null ? null : await SessionOverrides.OfLedgerAsync(session, server, answer);
+        if (present is null || (server.HasNewReports && !server.IsExplained(present)))
         {
-            if (session.Parameters[name] is not null || !answer.Settings.TryGetValue(name, out var value))
-                continue;
+            var (listed, error) =
+                plan.Asked is null && answer.Fingerprint is null
+                    ? (answer, null)
+                    : await AskSettingsAsync(session, server);
+            if (error is not null)
+                return error;
 
-            var isSet = listings.IsSet(name, value);
-            if (isSet is null)
-                (doubted ??= []).Add((name, value));
-            else if (isSet == false)
-                answer.Settings.Remove(name);
+            present = await SessionOverrides.OfListingAsync(session, server, listed);
         }
 
-        if (plan.Asked is { } asked && doubted is null)
-        {
-            session.FollowedState!.Ledger!.Complete(answer, asked, server, session.Parameters);
-            return null;
-        }
+        // A client cannot keep what it has set there.
+        if (server.Pool.Database.Config.Identity.Setting is { } signed)
+            present = present.Without(signed);
 
-        var (listed, error) = await AskSettingsAsync(session, server);
-        answer.Settings.Clear();
-        foreach (var (name, value) in listed.Settings)
-            answer.Set(name, value);
+        server.Overrides = present;
+        if (server.HasNewReports)
+            server.ReportsAreExplained();
 
-        foreach (var (name, value) in error is null ? doubted ?? [] : [])
-            listings.AddValue(name, value, listed.Settings.ContainsKey(name));
+        if (answer.Fingerprint is { } hash)
+            server.Pool.Listings.AddHash(session.FollowedState!.Cause, hash, present);
 
-        return error;
+        Adopt(session, server);
+        return null;
     }
 
     private static Plan PlanOf(ClientSession session, ServerConnection server)
@@ -168,7 +162,7 @@ internal static class StateQuery
             && state.Ledger is not null;
         var asked =
             (about & StateEffects.Settings) == 0 ? []
-            : isKnown ? state.Ledger!.Unknown(server)
+            : isKnown ? state.Ledger!.Unknown(server, server.Pool.Database.Effects.Names)
             : null;
         var parts = asked is null ? about : about & ~StateEffects.Settings;
         if (asked is [] && (seen & ~OfDiscard) == 0 && state.Ledger is { IsDiscarded: true })
@@ -263,10 +257,10 @@ internal static class StateQuery
         if (!ReferenceEquals(early, question))
             answer = plan.IsPrepared ? await ServerQuery.AskAsync(server, question.Statement, isSent: false) : null;
 
-        // A function may have deallocated it.
+        // A function may have deallocated it, and then probably all others too.
         if (answer?.Error?.SqlState == SqlState.InvalidStatementName && server.IsQuiet)
         {
-            server.Statements.Remove(question.Statement);
+            server.Statements.Doubt();
             answer = null;
         }
 
@@ -286,7 +280,7 @@ internal static class StateQuery
         if (plan.Asked is null && answer.Rows.Count > 1)
             server.Pool.Listings.AddModules(
                 from row in answer.Rows
-                where row is ["s", { } name, _] && SettingNames.IsCustom(name)
+                where row is ["s" or "d", { } name, _] && SettingNames.IsCustom(name)
                 select row[1]!
             );
 
@@ -294,35 +288,37 @@ internal static class StateQuery
     }
 
     /// <summary>
-    /// Applies the answer to client and server. After a RESET the client's startup parameters hold again for the
+    /// Gives the client the overrides of its server. After a RESET the client's startup parameters hold again for the
     /// client, but not for the server.
     /// </summary>
-    private static void Apply(ClientSession session, ServerConnection server, StateEffects about, StateAnswer answer)
+    private static void Adopt(ClientSession session, ServerConnection server)
     {
-        if ((about & StateEffects.Prepares) != 0)
-            session.Prepared = server.Prepared = PreparedTexts.Of(answer.Prepared);
-        if ((about & StateEffects.Settings) == 0)
-            return;
-        var present = server.Parameters.Where(server.IsReported);
-        foreach (var (name, value) in answer.Settings)
+        var (state, wanted, reported, superuser) = (
+            session.FollowedState!,
+            server.Overrides,
+            server.Reported,
+            server.Superuser
+        );
+        foreach (var (name, value) in session.AtLogin.Overrides.Items)
         {
-            if (!server.IsReported(name) && !server.IsOwnUser(name, value))
-                present = present.With(name, value);
-        }
-
-        server.Parameters = present;
-        var wanted = present;
-        var superuser = server.Superuser;
-        foreach (var (name, value) in session.StartupValues?.Items ?? [])
-        {
-            if (answer.Settings.ContainsKey(name) || !session.StartupValues!.MayBeLost(name))
+            if (wanted[name] is not null)
                 continue;
-            wanted = wanted.With(name, session.AtLogin.Parameters[name] ?? value);
-            if (ParameterValues.IsRole(name))
-                superuser = session.AtLogin.Superuser;
+
+            wanted = wanted.With(name, value);
+            reported = server.IsReported(name) ? reported.With(name, value) : reported;
+            superuser = ParameterValues.IsRole(name) ? session.AtLogin.Superuser : superuser;
         }
 
-        ReportedParameters.Take(session, server, wanted, superuser);
+        var isNewRole = !wanted.Where(ParameterValues.IsRole).Matches(session.Overrides.Where(ParameterValues.IsRole));
+        if (isNewRole || state.Ledger is { ChangesRole: true })
+            session.RoleChosenAt = wanted.HasRole ? LogicalClock.Next() : 0;
+
+        if (isNewRole || state.Ledger is { HasSetRole: true })
+            server.RoleSetAt = LogicalClock.Next();
+
+        state.Unrestorable = SessionOverrides.Unrestorable(session, server, wanted);
+        session.Overrides = wanted;
+        ReportedParameters.Tell(session, reported, superuser);
         session.Connection.Flush();
     }
 
@@ -330,9 +326,8 @@ internal static class StateQuery
     private static StateEffects Hidden(ClientSession session, StateEffects seen, StateAnswer answer)
     {
         var foreign =
-            answer.HasOtherLetters
-            && session.Parameters["client_encoding"] is { } encoding
-            && !encoding.Equals("UTF8", StringComparison.OrdinalIgnoreCase);
+            (session.Reported.Rules & SqlRules.OtherEncoding) != 0
+            && (answer.HasOtherLetters || !session.Overrides.IsAscii);
         var byFunction =
             session.Pool!.Database.Effects.Custom.LacksThoseOfFunctions && (seen & StateEffects.Unknown) != 0;
         return (seen & StateEffects.HiddenName) != 0 || foreign || byFunction
@@ -340,23 +335,28 @@ internal static class StateQuery
             : StateEffects.None;
     }
 
-    /// <summary>State that could follow the client, but keeps it on its server because it is configured so.</summary>
+    /// <summary>Settings and statements that keep the client on its server, and what is configured to do so.</summary>
     private static StateEffects Kept(ClientSession session, StateEffects about, StateAnswer answer)
     {
-        if (session.FollowedState!.Mode == TransactionState.Follow)
-            return StateEffects.None;
-        var kept = answer.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
-        if ((about & StateEffects.Settings) != 0 && !session.Parameters.Matches(session.AtLogin.Parameters))
+        var state = session.FollowedState!;
+        var pinsAll = state.Mode != TransactionState.Follow;
+        var kept = pinsAll && answer.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
+        if (
+            state.Unrestorable.Length > 0
+            || (
+                pinsAll && (about & StateEffects.Settings) != 0 && !session.Overrides.Matches(session.AtLogin.Overrides)
+            )
+        )
             kept |= StateEffects.Settings;
-        if (answer.Prepared.Count > 0)
+        if (answer.Prepared.Count > 0 && (pinsAll || session.Prepared.All.Any(text => !text.IsPortable)))
             kept |= StateEffects.Prepares;
         return kept;
     }
 
     private static bool IsPrepared(ClientSession session, ServerConnection server) =>
         server.Pool.Database.Config.Identity.Setting is null
-        && session.Parameters.Matches(server.Parameters)
-        && session.Prepared.Matches(server.Prepared)
+        && session.Overrides.Matches(server.Overrides)
+        && server.Prepared.Serves(session.Prepared)
         && Prepare.IsListening(session, server);
 
     /// <summary>Removes state that should have been refused, and warns the client.</summary>
@@ -367,7 +367,7 @@ internal static class StateQuery
         state.Pins = StateEffects.None;
         if (await Cleaning.RunAsync(server) is { } error)
             return session.Lease.Break("session state could not be dropped", error);
-        session.Parameters = session.AtLogin.Parameters;
+        (session.Overrides, state.Unrestorable) = (session.AtLogin.Overrides, []);
         session.Prepared = PreparedTexts.Empty;
         BackendMessages.WriteNoticeResponse(
             session.Connection,

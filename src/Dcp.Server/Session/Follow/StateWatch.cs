@@ -46,15 +46,21 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     private bool _callsNew;
     private bool _changesSchema;
 
-    /// <summary>A statement of the lease explains why the server reports a changed setting.</summary>
-    private bool _mayReport;
-
     /// <summary>The last of the lease's steps that begin or end a transaction.</summary>
     private StepKind? _block;
+
+    /// <summary>The same for a portal that is bound, and not executed yet.</summary>
+    private StepKind? _boundBlock;
     private bool _usesLocks;
     private bool _asksForLock;
 
     internal TransactionState Mode => mode;
+
+    /// <summary>The PREPARE statements that are not settled yet.</summary>
+    internal PrepareWatch Prepares;
+
+    /// <summary>The settings that keep the client on its server, because dcp may not be allowed to set them.</summary>
+    internal string[] Unrestorable { get; set; } = [];
 
     /// <summary>The present lease may have taken a value from a sequence.</summary>
     internal bool HasDrawn { get; private set; }
@@ -106,13 +112,20 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         | (IsPinned ? StateEffects.Ends | StateEffects.Unlistens : StateEffects.None);
 
     /// <summary>
-    /// Notes a setting that a client has from the beginning. If the server cannot be asked for it, the client keeps its
-    /// server.
+    /// Notes the settings that a client has from the beginning. If the server cannot be asked for one, the client keeps
+    /// its server.
     /// </summary>
-    internal static void Brought(ClientSession session, string setting)
+    internal static void Brought(ClientSession session)
     {
-        if (!session.Pool!.Database.Effects.Custom.Add(setting) && session.FollowedState is { } state)
-            state.Pins |= StateEffects.HiddenName;
+        foreach (var (name, _) in session.Overrides.Items)
+        {
+            if (!session.Pool!.Database.Effects.Custom.Add(name) && session.FollowedState is { } state)
+                state.Pins |= StateEffects.HiddenName;
+
+            // Its default has to be known before a RESET, because it cannot be queried within a transaction.
+            if (SettingNames.IsUnlisted(name) && session.KnowsState)
+                session.DefinedNames |= session.Pool.Database.Effects.Custom.BitOf(name);
+        }
     }
 
     /// <summary>Notes a statement that is sent to the server.</summary>
@@ -121,7 +134,12 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     internal void Ran(in TextFacts facts, ReadOnlySpan<byte> bind = default, bool isBound = false)
     {
         session.Lease.Commit.Add(facts, session.Lease.Server!.Replies);
-        HasDrawn |= facts.Has(TextTraits.Draws);
+        if (facts.Has(TextTraits.Draws))
+        {
+            HasDrawn = true;
+            session.Lease.Sequences.Writes(session, session.Lease.Server!);
+        }
+
         if (_asksForLock || facts.Has(TextTraits.Advisory))
             Locks(facts);
 
@@ -139,7 +157,14 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     }
 
     /// <summary>Notes an Execute.</summary>
-    internal void Executed(bool isUnnamed) => Ledger?.Executed(isUnnamed);
+    internal void Executed(bool isUnnamed)
+    {
+        Ledger?.Executed(isUnnamed);
+        if (_boundBlock is { } kind && isUnnamed)
+            Steer(kind);
+
+        _boundBlock = null;
+    }
 
     /// <summary>Notes a Parse whose statement is not followed. Any Execute may run any of them from then on.</summary>
     internal void NoteUnfollowed(in TextFacts facts)
@@ -157,11 +182,13 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     {
         Ledger?.Heard(news);
 
-        // A setting has changed by means that dcp does not know.
-        if ((news & RelayEvents.Reported) != 0 && !_mayReport)
-            Ran(StateEffects.AnySetting | StateEffects.Rescopes);
+        if ((news & (RelayEvents.Failed | RelayEvents.RolledBack)) != 0)
+            Prepares.RollsBack();
 
-        // The server's record has lost its settings, although the text reset none that lasts.
+        if ((news & RelayEvents.Loaded) != 0)
+            Ran(StateEffects.Unknown | StateEffects.Keeps | StateEffects.Lasts);
+
+        // A RESET has run that no text has shown.
         if ((news & RelayEvents.Reset) != 0 && (Seen & StateEffects.Resets) == 0)
             Ran(StateEffects.AnySetting);
 
@@ -190,7 +217,12 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
             MayChangeRules = true;
 
-        _mayReport |= (effects & (AlwaysSettled | StateEffects.Rescopes)) != 0;
+        if ((effects & (StateEffects.Temporary | StateEffects.Unknown)) != 0)
+            session.Lease.Server!.HasUsedTemporary = true;
+
+        if ((effects & StateEffects.Recalls) != 0)
+            session.Lease.Sequences.Reads(session, HasDrawn);
+
         Seen |= effects;
         _doubt |= effects & Doubtful;
     }
@@ -201,9 +233,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
             ? effects
             : effects
                 | _prepared
-                | (
-                    session.Prepared.EffectsFor(session.Parameters.Rules, Known.Names, Lasting) & ~StateEffects.Prepares
-                );
+                | (session.Prepared.EffectsFor(session.Reported.Rules, Known.Names, Lasting) & ~StateEffects.Prepares);
 
     /// <summary>Returns the effects that were not settled, and forgets them.</summary>
     internal StateEffects TakeSeen()
@@ -211,8 +241,9 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         var seen = Seen;
         Seen = _prepared = StateEffects.None;
         Ledger?.Clear();
-        _block = null;
-        _mayReport = MayChangeRules = false;
+        _block = _boundBlock = null;
+        Prepares = default;
+        MayChangeRules = false;
         return seen;
     }
 
@@ -324,16 +355,34 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
     private void Note(in TextFacts facts, ReadOnlySpan<byte> bind, bool isBound)
     {
         Ledger?.Next();
+        _boundBlock = null;
+
+        // Outside of a block, a procedure can roll back what the batch has done before it, without any error.
+        if (facts.Has(TextTraits.Routine) && session.Lease.Server!.Replies.Status == TransactionStatus.Idle)
+            Ledger?.Unconfirm();
+
         var effects = (facts.Effects & ~OfSteps) | facts.Indirect | _ofTemporary;
         _changesSchema |= facts.Has(TextTraits.ChangesSchema) && facts.Details is not { Changes.Length: > 0 };
         if (facts.Details is { } details)
         {
             var hasEntries = false;
             foreach (var step in details.Steps)
-                effects |= Note(step, bind, ref hasEntries);
+            {
+                if (step.Kind == StepKind.Prepare)
+                    Prepares.Prepares(facts);
+                else if (step.Kind == StepKind.Begin && isBound && bind is [0, ..])
+                    _boundBlock = StepKind.Begin;
+                else if (step.Kind == StepKind.End || (step.Kind == StepKind.Begin && !isBound))
+                    Steer(step.Kind);
+                else
+                    effects |= Note(step, bind, ref hasEntries);
+            }
 
             foreach (var name in details.Settings)
-                effects |= NoteSetting(StepKind.Set, name, null);
+            {
+                Prepares.Changes(name, mayBeLocal: false);
+                effects |= NoteSetting(new(StepKind.Set, name));
+            }
 
             if (hasEntries && isBound)
                 Ledger!.Bound(isUnnamed: bind is [0, ..]);
@@ -360,27 +409,30 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
             _callsNew |= Known.Missed(details.Unknown);
     }
 
+    private void Steer(StepKind kind) => _block = _block == StepKind.End ? StepKind.End : kind;
+
     private StateEffects Note(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasEntries)
     {
-        switch (step.Kind)
+        if (step.Kind is StepKind.ResetAll or StepKind.DiscardAll)
         {
-            case StepKind.Begin or StepKind.End:
-                _block = _block == StepKind.End ? StepKind.End : step.Kind;
-                return StateEffects.None;
-            case StepKind.ResetAll or StepKind.DiscardAll:
-                hasEntries = MayChangeRules = true;
-                Enter(step.Kind, null, null);
-                return StateEffects.Resets | StateEffects.Rescopes;
-            case not (StepKind.Set or StepKind.Reset):
-                return StateEffects.None;
+            hasEntries = MayChangeRules = true;
+            Prepares.Changes(null, mayBeLocal: false);
+            Enter(new(step.Kind, IsDirect: true));
+            return StateEffects.Resets | StateEffects.Rescopes;
         }
 
-        var rules = session.Parameters.Rules | (MayChangeRules ? SqlRules.Unsure : SqlRules.Standard);
+        if (step.Kind is not (StepKind.Set or StepKind.Reset))
+            return StateEffects.None;
+
+        var rules = session.Reported.Rules | (MayChangeRules ? SqlRules.Unsure : SqlRules.Standard);
         var name = step.Name.TextIn(bind, rules);
         var isLocal = step.IsLocal.TruthIn(bind);
-        _mayReport = true;
+        Prepares.Changes(name, mayBeLocal: isLocal != false);
         MayChangeRules |=
             name is null || SettingNames.Is(name, SettingNames.Strings) || SettingNames.Is(name, SettingNames.Encoding);
+        if (name is not null && isLocal == true)
+            session.Uses(name);
+
         if (isLocal == true || (name is not null && SettingNames.IsOfTransaction(name)))
             return StateEffects.None;
 
@@ -390,27 +442,49 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         if (SettingNames.Is(name, "seed"))
             return StateEffects.Unsure;
 
+        // Only its own SET statement changes this setting, and no reset does.
+        if (SettingNames.Is(name, SettingNames.Tracing) && session.Lease.Server!.IsCockroach)
+            return StateEffects.Settings | StateEffects.Keeps | StateEffects.Lasts;
+
         hasEntries = true;
-        var value = step.IsUncertain || isLocal is null ? null : step.Value.TextIn(bind, rules);
-        return NoteSetting(step.Kind, SettingNames.Present(name), value);
+        var isDirect = !step.IsUncertain && isLocal is not null;
+        var resets = step.Kind == StepKind.Reset || step.Value.IsNullIn(bind);
+        if (resets && step.Kind == StepKind.Set)
+            session.StartupValues?.ResetsSilently(name);
+
+        // Only a list shows whether a set_config that may not run has reset a setting.
+        return NoteSetting(
+                new(
+                    resets && isDirect ? StepKind.Reset : StepKind.Set,
+                    SettingNames.Present(name),
+                    isDirect ? step.Value.TextIn(bind, rules) : null,
+                    isDirect
+                )
+            ) | (resets && !isDirect && !SettingNames.IsUnlisted(name) ? StateEffects.AnySetting : StateEffects.None);
     }
 
-    private StateEffects NoteSetting(StepKind kind, string name, string? value)
+    private StateEffects NoteSetting(in SettingLedger.Entry entry)
     {
-        Enter(kind, name, value);
+        var name = entry.Name!;
+        Enter(entry);
+        session.Uses(name);
         MayChangeRules |= SettingNames.Is(name, SettingNames.Strings) || SettingNames.Is(name, SettingNames.Encoding);
-        return (kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
+        return (entry.Kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
             | (SettingNames.Rescopes(name) ? StateEffects.Rescopes : StateEffects.None)
             | (Known.Custom.Add(name) ? StateEffects.None : StateEffects.HiddenName | StateEffects.AnySetting);
     }
 
-    private void Enter(StepKind kind, string? name, string? value)
+    private void Enter(in SettingLedger.Entry entry)
     {
         var replies = session.Lease.Server!.Replies;
         var isInBlock =
             _block != StepKind.End
             && !replies.HasEarlier
             && (_block == StepKind.Begin || replies.Status != TransactionStatus.Idle);
-        (Ledger ??= new SettingLedger()).Add(session.Parameters, kind, name, value, isInBlock);
+        (Ledger ??= new SettingLedger()).Add(entry, isInBlock);
+
+        // The error that makes the server skip this statement has already been heard.
+        if (replies.IsIgnoring)
+            Ledger.Unconfirm();
     }
 }

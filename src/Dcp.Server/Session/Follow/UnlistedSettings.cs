@@ -20,10 +20,10 @@ internal static class UnlistedSettings
         return
         [
             .. custom,
-            .. from item in startup.Items
-            where !ParameterValues.IsRole(item.Key) && !SettingNames.IsCustom(item.Key)
-            where !startup.AreLost || ledger?.MayHaveReset(item.Key) == false
-            select item.Key,
+            .. from name in startup.Values.Names
+            where !ParameterValues.IsRole(name) && !SettingNames.IsCustom(name)
+            where !startup.AreLost || ledger?.MayHaveReset(name) == false
+            select name,
         ];
     }
 }

@@ -167,7 +167,8 @@ internal static class AskSecret
     )
     {
         // The previous client must not influence who may log in, for example by its search_path.
-        var error = ReferenceEquals(server.Parameters, server.Pool.Initial) ? null : await Cleaning.RunAsync(server);
+        var error =
+            server.Overrides.Matches(server.Own) && server.Dirt == Dirt.None ? null : await Cleaning.RunAsync(server);
         var reply = error is null
             ? await ServerQuery.AskAsync(server, query, session.UserName, session.Host.Settings.ClientLoginTimeout)
             : new ServerAnswer { Error = error };

@@ -5,8 +5,7 @@ namespace Dcp.Server.Session;
 /// <summary>The state of a client's session at the end of its login, to which RESET returns.</summary>
 /// <param name="Superuser">The value of is_superuser for the role that the client asked for; null if it asked for
 /// none.</param>
-/// <param name="Startup">The client's startup parameters; null if there are none.</param>
-internal sealed record LoginValues(ParameterValues Parameters, string? Superuser, StartupValues? Startup)
+internal sealed record LoginValues(ParameterValues Overrides, ParameterValues Reported, string? Superuser)
 {
-    internal static LoginValues None { get; } = new(ParameterValues.Empty, null, null);
+    internal static LoginValues None { get; } = new(ParameterValues.Empty, ParameterValues.Empty, null);
 }

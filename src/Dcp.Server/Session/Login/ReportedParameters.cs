@@ -1,37 +1,42 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The session parameters that a client was told. dcp's own statements change parameters on the way, and the client is
-/// only told of the difference that remains.
+/// Keeps a client informed of the parameters that its server reports. dcp's own statements change parameters on the
+/// way, and the client is only told of the difference that remains.
 /// </summary>
 internal static class ReportedParameters
 {
-    /// <summary>Sets the client's parameters, and sends it those that differ from what it was told.</summary>
-    /// <param name="superuser">The value of is_superuser; null if it has not changed.</param>
-    internal static void Take(ClientSession session, ServerConnection server, ParameterValues values, string? superuser)
+    /// <summary>Sends the client the values that differ from what it was told.</summary>
+    internal static void Tell(ClientSession session, ParameterValues values)
     {
-        var client = session.Connection;
-        if (!ReferenceEquals(values, session.Parameters))
-        {
-            foreach (var (name, value) in values.Items)
-            {
-                if (server.IsReported(name) && session.Parameters[name] != value)
-                    BackendMessages.WriteParameterStatus(client, server.ReportedName(name), value);
-            }
+        if (ReferenceEquals(values, session.Reported))
+            return;
 
-            session.Parameters = values;
+        foreach (var (name, value) in values.Items)
+        {
+            if (session.Reported[name] != value)
+                BackendMessages.WriteParameterStatus(session.Connection, name, value);
         }
 
+        session.Reported = values;
+    }
+
+    /// <summary>The same with the facts that the server has reported during an exchange or a prelude.</summary>
+    /// <param name="superuser">The value of is_superuser; null if it has not changed.</param>
+    internal static void Tell(ClientSession session, ParameterValues values, string? superuser)
+    {
+        Tell(session, values);
         foreach (var (name, value) in session.ToClient.TakeFacts())
         {
             if (name == ParameterValues.Superuser)
                 ReportSuperuser(session, superuser);
             else
-                BackendMessages.WriteParameterStatus(client, name, value);
+                BackendMessages.WriteParameterStatus(session.Connection, name, value);
             if (name == TargetRole.Recovery)
                 session.ToClient.IsReportedStandby = value == "on";
         }
@@ -39,46 +44,63 @@ internal static class ReportedParameters
         ReportSuperuser(session, superuser);
     }
 
-    /// <summary>The same for a client without a server, whose role has not changed.</summary>
-    internal static void Take(ClientSession session, ParameterValues values)
+    /// <summary>
+    /// Compares a newly linked server's values with the client's. Defaults belong to the database, so the client is
+    /// told of any difference that remains at the end of its request.
+    /// </summary>
+    internal static void Compare(ClientSession session, ServerConnection server)
     {
-        if (ReferenceEquals(values, session.Parameters))
-            return;
-
-        var reported = session.Pool!.Welcome;
-        foreach (var (name, value) in values.Items)
+        if (session.Reported.Matches(server.Reported))
         {
-            if (session.Parameters[name] == value)
-                continue;
-
-            foreach (var (spelled, _) in reported)
-            {
-                if (Sql.SettingNames.Is(name, spelled))
-                    BackendMessages.WriteParameterStatus(session.Connection, spelled, value);
-            }
+            session.Reported = server.Reported = ParameterValues.Common(session.Reported, server.Reported);
+            return;
         }
 
-        session.Parameters = values;
+        server.OwesReports = true;
+        if (session.Reported.Count == 0)
+            return;
+
+        // The client has already written its request by these two.
+        Keep(session, server, SettingNames.Encoding);
+        Keep(session, server, SettingNames.Strings);
+        if (server.Pool == session.Pool)
+            return;
+
+        // A read must have the same result on a standby whose configuration differs from the primary's.
+        foreach (var name in SettingNames.OfLiterals)
+        {
+            if (server.Defaults.Reported[name] != session.Pool!.Defaults[name])
+                Keep(session, server, name);
+        }
     }
 
     /// <summary>
-    /// Sends the client the parameters that its own request has changed. The server has reported them together with
-    /// those of a <see cref="Prelude"/>.
+    /// Accounts for the values that a server has reported during a transaction. A change that no statement explains
+    /// comes from code that dcp took for harmless, or from a new default. Only the server can tell which.
     /// </summary>
-    internal static void Reconcile(ClientSession session, ServerConnection server)
+    internal static void Explain(ClientSession session, ServerConnection server)
     {
-        var values = session.Parameters;
-        if (values.Matches(server.Parameters))
+        if (session.FollowedState is { } state)
         {
-            server.Parameters = values;
-        }
-        else
-        {
-            foreach (var (name, value) in server.Parameters.Items)
-                values = server.IsReported(name) ? values.With(name, value) : values;
+            const StateEffects explaining = StateEffects.Settings | StateEffects.Resets | StateEffects.Discards;
+            server.HasNewReports = !server.IsExplained(server.Overrides);
+            if (server.HasNewReports && (state.Seen & explaining) == 0)
+                state.Ran(StateEffects.AnySetting | StateEffects.Rescopes);
+
+            return;
         }
 
-        Take(session, server, values, server.Superuser);
+        // Without tracking, every change counts as the client's own, as in PgBouncer.
+        server.HasNewReports = false;
+        foreach (var (name, usual) in server.Defaults.Reported.Items)
+        {
+            if (server.IsExplained(name, server.Overrides))
+                continue;
+
+            var value = server.Reported[name]!;
+            server.Overrides = value == usual ? server.Overrides.Without(name) : server.Overrides.With(name, value);
+            session.Overrides = value == usual ? session.Overrides.Without(name) : session.Overrides.With(name, value);
+        }
     }
 
     /// <summary>
@@ -89,6 +111,18 @@ internal static class ReportedParameters
     {
         session.ToClient.IsReportedStandby = false;
         BackendMessages.WriteParameterStatus(session.Connection, TargetRole.Recovery, "off");
+    }
+
+    /// <summary>Makes the value that the client was told its own, if the server has another default.</summary>
+    private static void Keep(ClientSession session, ServerConnection server, string name)
+    {
+        if (
+            server.Defaults.Reported[name] is not null
+            && session.Reported[name] is { } told
+            && !server.Defaults.Reported.Has(name, told)
+            && session.Overrides[name] is null
+        )
+            session.Overrides = session.Overrides.With(name, told);
     }
 
     private static void ReportSuperuser(ClientSession session, string? superuser)

@@ -3,6 +3,7 @@ using Dcp.Server.Config;
 using Dcp.Server.Config.Table;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 
@@ -34,7 +35,7 @@ internal static class Welcome
         Write(
             session,
             reported,
-            session.Parameters,
+            session.Reported,
             session.AtLogin.Superuser,
             inRecovery: HostGreeting.IsOfStandby(session.Pool!.Database)
         );
@@ -73,38 +74,61 @@ internal static class Welcome
     {
         var pool = session.Pool!;
         var requested = session.Identity.Requested;
-        var reported = pool.Welcome;
-        if (reported.Count == 0 || !pool.TryWelcome(requested, out var parameters, out var superuser))
+        var (reported, request, superuser) = (pool.Welcome, pool.FindWelcome(requested), (string?)null);
+        if (reported.Count == 0 || request is null)
         {
-            if (await AskServerAsync(session, requested) is not { } answer)
+            if (await TryParametersAsync(session, requested) is not { } server)
                 return null;
-            (parameters, superuser, reported) = answer;
-            pool.Remember(requested, parameters, superuser);
+
+            request = new RequestedParameters(
+                [.. requested],
+                WithoutUsualEncoding(session.Overrides, server),
+                server.Defaults.Reported
+            );
+            (reported, superuser) = (server.Welcome, request.Overrides.HasRole ? server.Superuser : null);
+            pool.Remember(request);
+            session.Lease.Return();
         }
 
-        var request = pool.Common(requested, parameters);
         session.Identity = session.Identity with { Requested = request.Requested };
-        session.Parameters = request.Parameters;
-        var startup = StartupValues.Of(request, pool.Own, session.KnowsState);
-        session.AtLogin = new LoginValues(request.Parameters, superuser, startup);
-        foreach (var (name, _) in request.Requested)
-            StateWatch.Brought(session, name);
+        (session.Overrides, session.Reported) = (request.Overrides, request.Reported);
+        session.AtLogin = new LoginValues(request.Overrides, request.Reported, superuser);
+        StateWatch.Brought(session);
         return reported;
     }
 
     /// <summary>
     /// Takes a server for a moment, to learn its parameters and to try the client's. Null if the session has ended.
     /// </summary>
-    private static async Task<(
-        ParameterValues Parameters,
-        string? Superuser,
-        IReadOnlyList<KeyValuePair<string, string>> Reported
-    )?> AskServerAsync(ClientSession session, IReadOnlyList<KeyValuePair<string, string>> requested)
+    private static async Task<ServerConnection?> TryParametersAsync(
+        ClientSession session,
+        IReadOnlyList<KeyValuePair<string, string>> requested
+    )
     {
-        var pool = session.Pool!;
+        var (pool, wasInLogin) = (session.Pool!, session.Waiter.InLogin);
+        while (await RentAsync(session) is { } server)
+        {
+            session.Lease.Begin(server);
+            session.Waiter.InLogin = true;
+            var own = pool.Welcome.Count > 0 ? pool.Own : server.Own;
+            session.Overrides = WithoutUsualEncoding(own.WithAll(ParameterValues.Of(requested)), server);
+            if (requested.Any(item => ParameterValues.IsRole(item.Key)))
+                session.RoleChosenAt = LogicalClock.Next();
+
+            var isAlive = requested.Count == 0 || await Prepare.RunAsync(session);
+            session.Waiter.InLogin = wasInLogin;
+            if (!isAlive || session.Lease.Server is not null)
+                return session.Lease.Server;
+        }
+
+        return null;
+    }
+
+    private static async Task<ServerConnection?> RentAsync(ClientSession session)
+    {
         session.State = ClientState.Waiting;
         QueueLimit.Begin(session);
-        var server = pool.Rent(session.Waiter);
+        var server = session.Pool!.Rent(session.Waiter);
         while (server is null)
         {
             if (!await session.PauseAsync())
@@ -122,18 +146,17 @@ internal static class Welcome
 
         session.State = ClientState.Active;
         session.Counters.WaitTime += session.Reactor.Now - session.Waiter.Since;
-        session.Lease.Begin(server);
-        var wanted = pool.Initial.Count > 0 ? pool.Initial : server.Parameters;
-        foreach (var (name, value) in requested)
-            wanted = wanted.With(name, value);
-        session.Parameters = wanted;
-        if (!wanted.Matches(server.Parameters) && !await Prepare.RunAsync(session))
-            return null;
-        var asked = requested.Any(item => ParameterValues.IsRole(item.Key));
-        var answer = (server.Parameters, asked ? server.Superuser : null, server.Welcome);
-        session.Lease.Return();
-        return answer;
+        return server;
     }
+
+    /// <summary>
+    /// Most drivers ask for the encoding that is the default anyway. A client keeps its encoding on every server
+    /// (<see cref="ReportedParameters.Compare"/>), so that needs no override.
+    /// </summary>
+    private static ParameterValues WithoutUsualEncoding(ParameterValues overrides, ServerConnection server) =>
+        server.Defaults.Reported[SettingNames.Encoding] is { } usual && overrides.Has(SettingNames.Encoding, usual)
+            ? overrides.Without(SettingNames.Encoding)
+            : overrides;
 
     /// <summary>Tells the client that its login has succeeded.</summary>
     /// <param name="reported">The parameters that servers report, in their order.</param>

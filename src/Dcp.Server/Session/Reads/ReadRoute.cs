@@ -108,9 +108,12 @@ internal sealed class ReadRoute
 
     /// <summary>The client's present settings for its reads.</summary>
     internal ReadSettings Settings =>
-        ReferenceEquals(_settings.Made, _session.Parameters)
+        ReferenceEquals(_settings.Made, Parameters)
             ? _settings
-            : _settings = ReadSettings.Of(_session.Parameters, _main.Database.Name);
+            : _settings = ReadSettings.Of(Parameters, _main.Database.Name);
+
+    /// <summary>The client's settings as they are on the primary. A standby may have other defaults.</summary>
+    private ParameterValues Parameters => _main.Defaults.WithAll(_session.Overrides);
 
     /// <summary>
     /// Creates the route for a client. Null if all its requests go to the primary, or to the hosts of its entry.

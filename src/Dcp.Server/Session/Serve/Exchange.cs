@@ -26,6 +26,12 @@ internal static class Exchange
         var lease = session.Lease;
         var server = lease.Server!;
         var values = session.StartupValues;
+        if (
+            session.Gears.NeedsNewServer
+            && Prepare.TryAnotherServer(session, "temp_buffers cannot be changed", isSpoiled: true)
+        )
+            return RelayStep.NeedServer;
+
         if (lease.Prelude is not null && HasOwnSteps(session, server))
             return await Prepare.RunAsync(session) ? RelayStep.Exchange : RelayStep.Over;
 
@@ -43,7 +49,7 @@ internal static class Exchange
         }
 
         if (session.Gears.RecallsNumber)
-            return await SequenceMemory.ForgetAsync(session, server);
+            return await SequenceMemory.RecallAsync(session, server);
 
         if (session.Gears.ListsStatements)
             return await StatementView.PrepareAsync(session, server) ? RelayStep.Exchange : RelayStep.Over;
@@ -104,9 +110,7 @@ internal static class Exchange
                 return false;
         }
 
-        // The end of a failed transaction undoes its changes.
-        if (status != TransactionStatus.Failed)
-            ReportedParameters.Take(session, server, server.Parameters, server.Superuser);
+        ReportedParameters.Tell(session, server.Reported, server.Superuser);
         return true;
     }
 

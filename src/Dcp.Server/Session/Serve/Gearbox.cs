@@ -29,6 +29,9 @@ internal sealed class Gearbox(ClientSession session)
     /// <summary>The request in front asks for a sequence value (<see cref="SequenceMemory"/>).</summary>
     internal bool RecallsNumber { get; private set; }
 
+    /// <summary>The request in front sets temp_buffers, which this server would refuse.</summary>
+    internal bool NeedsNewServer { get; private set; }
+
     /// <summary>The request in front reads the list of prepared statements (<see cref="StatementView"/>).</summary>
     internal bool ListsStatements { get; private set; }
 
@@ -38,8 +41,8 @@ internal sealed class Gearbox(ClientSession session)
     /// <summary>The rules by which the database reads the client's next text.</summary>
     internal SqlRules Rules =>
         session.FollowedState is { MayChangeRules: true } && session.Lease.Server is { Replies.IsBusy: true }
-            ? session.Parameters.Rules | SqlRules.Unsure
-            : session.Parameters.Rules;
+            ? session.Reported.Rules | SqlRules.Unsure
+            : session.Reported.Rules;
 
     /// <summary>The names of the database, as far as they matter for this client.</summary>
     internal KnownNames Names =>
@@ -50,9 +53,23 @@ internal sealed class Gearbox(ClientSession session)
         (FrontendCode)type is FrontendCode.Query or FrontendCode.Parse or FrontendCode.FunctionCall;
 
     /// <summary>The facts of any text of the client.</summary>
-    internal TextFacts Read(ReadOnlySpan<byte> sql) => TextFacts.Of(sql, Rules, Names);
+    internal TextFacts Read(ReadOnlySpan<byte> sql)
+    {
+        var facts = TextFacts.Of(sql, Rules, Names);
+        if (facts.Has(TextTraits.Draws))
+            session.Lease.Sequences.Sees(session, sql);
 
-    internal TextFacts FactsOf(ClientStatement named) => named.FactsFor(Rules, Names);
+        return facts;
+    }
+
+    internal TextFacts FactsOf(ClientStatement named)
+    {
+        var facts = named.FactsFor(Rules, Names);
+        if (facts.Has(TextTraits.Draws))
+            session.Lease.Sequences.Sees(session, named.Statement.Body);
+
+        return facts;
+    }
 
     /// <summary>The facts of the message in front, which is read only once.</summary>
     /// <param name="sql">The text; empty if it has not arrived whole.</param>
@@ -73,7 +90,7 @@ internal sealed class Gearbox(ClientSession session)
     /// </summary>
     internal bool Begin(ReadOnlySpan<byte> input, int maxLength)
     {
-        _isRead = NeedsMore = RecallsNumber = ListsStatements = false;
+        _isRead = NeedsMore = NeedsNewServer = RecallsNumber = ListsStatements = false;
         var type = (FrontendCode)input[0];
         if (type is FrontendCode.CopyData or FrontendCode.CopyDone or FrontendCode.CopyFail or FrontendCode.Terminate)
             return false;
@@ -105,7 +122,12 @@ internal sealed class Gearbox(ClientSession session)
         var type = (FrontendCode)input[0];
         var length = BinaryPrimitives.ReadInt32BigEndian(input[1..]);
         var body = length < input.Length ? input[MessageScanner.HeaderSize..(length + 1)] : default;
-        var facts = FactsOf(type, body);
+
+        // A Bind names its statement at the beginning, however long it is.
+        var facts = FactsOf(
+            type,
+            body.IsEmpty && type == FrontendCode.Bind ? input[MessageScanner.HeaderSize..] : body
+        );
         NamesClients = false;
         var isPlainQuery = facts.IsPlain && type == FrontendCode.Query && !facts.Has(TextTraits.Advisory);
         var isOfReads = session.Reads?.Wants(server, input, isPlainQuery, isAlone) == true;
@@ -152,7 +174,7 @@ internal sealed class Gearbox(ClientSession session)
                 session.FollowedState?.NoteUnfollowed(facts);
                 break;
             case Request.Bind when !isFollowed:
-                session.StartupValues?.Binds(body);
+                session.StartupValues?.Binds(session.Lease.Server!, body);
                 break;
             case Request.Execute when !isFollowed:
                 session.FollowedState?.RunUnfollowed();
@@ -194,14 +216,20 @@ internal sealed class Gearbox(ClientSession session)
         if (type == FrontendCode.Parse)
             session.StartupValues?.Parses(body, _facts);
         else if (type == FrontendCode.Bind)
-            session.StartupValues?.Binds(body);
+            session.StartupValues?.Binds(session.Lease.Server!, body);
     }
 
     private static ReadOnlySpan<byte> TextOf(ReadOnlySpan<byte> parse) => parse[(parse.IndexOf((byte)0) + 1)..];
 
+    private static bool SetsTempBuffers(in TextFacts facts) =>
+        facts.Details is { } details
+        && Array.Exists(details.Steps, step =>
+            step.Name.Text is { } name && SettingNames.Is(name, SettingNames.TempBuffers)
+        );
+
     private void Runs(in TextFacts facts)
     {
-        session.StartupValues?.Runs(facts, session.Lease.IsInExchange);
+        session.StartupValues?.Runs(facts, session.Lease.IsInExchange, session.Lease.Server!.IsCockroach);
         session.FollowedState?.Ran(facts);
     }
 
@@ -225,10 +253,17 @@ internal sealed class Gearbox(ClientSession session)
     {
         var type = (FrontendCode)input[0];
         var effects = session.FollowedState is null ? StateEffects.None : facts.All;
-        RecallsNumber = SequenceMemory.Wants(session, server, effects);
+        RecallsNumber = session.Lease.Sequences.Wants(session, server, effects);
         ListsStatements = StatementView.Wants(session, server, effects);
         NamesClients = NamedClients.Wants(server, type, body, facts.Has(TextTraits.Signals), ref _naming);
+        NeedsNewServer =
+            server.HasUsedTemporary
+            && session.Lease.IsUnused
+            && SetsTempBuffers(facts)
+            && server.Replies.IsInSync
+            && isAlone;
         return RecallsNumber
+            || NeedsNewServer
             || ListsStatements
             || NamesClients
             || session.StartupValues?.Wants(server, type, body, facts) == true

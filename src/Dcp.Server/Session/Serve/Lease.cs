@@ -21,6 +21,9 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal const int MostLost = 5;
 
+    /// <summary>The same for servers that earlier clients have made useless for it, which a whole pool may be.</summary>
+    internal const int MaxSpoiled = 100;
+
     /// <summary>
     /// A server that was idle for this part of a second may have ended unnoticed. A server in steady use is not
     /// checked, because that needs one more answer.
@@ -83,7 +86,7 @@ internal sealed class Lease(ClientSession session)
     internal Prelude? Prelude { get; set; }
 
     /// <summary>
-    /// The server's parameters before a prelude that shares the transaction of the present request; otherwise null.
+    /// The server's overrides before a prelude that shares the transaction of the present request; otherwise null.
     /// </summary>
     internal ParameterValues? Joined { get; set; }
 
@@ -91,7 +94,11 @@ internal sealed class Lease(ClientSession session)
     internal bool HasFailed { get; set; }
 
     /// <summary>The client's next request has to wait until the present one is answered, with all around it.</summary>
-    internal bool HoldsInput => Prelude is { IsSent: true, Taken: > 0 } || AskedAhead is not null || Joined is not null;
+    internal bool HoldsInput =>
+        Prelude is { IsSent: true, Taken: > 0 }
+        || AskedAhead is not null
+        || Joined is not null
+        || Server!.Replies.IsResynchronizing;
 
     /// <summary>The question that was sent behind the present request; null if there is none.</summary>
     internal Question? AskedAhead { get; set; }
@@ -206,7 +213,7 @@ internal sealed class Lease(ClientSession session)
     {
         if (HasFailed)
         {
-            Server!.RolledBackTo(before);
+            Server!.Overrides = before;
             session.FollowedState?.TakeSeen();
         }
 
@@ -280,6 +287,7 @@ internal sealed class Lease(ClientSession session)
             EndEscorts(server);
 
         session.FollowedState?.TransactionOver();
+        Sequences.EndLease(session);
         (Joined, HasFailed) = (null, false);
         Server = null;
         AwaitsNotification = IsInExchange = IsUnused = IsPlain = _runs = false;
@@ -302,9 +310,10 @@ internal sealed class Lease(ClientSession session)
 
     private void Pass(ServerConnection server, bool isLeaving)
     {
-        if (session.FollowedState is { HasDrawn: true })
-            Sequences.Drew(server);
+        if (server.HasNewReports && !server.IsExplained(server.Overrides))
+            server.Dirt |= Dirt.Settings;
 
+        var hasDrawn = session.FollowedState is { HasDrawn: true };
         var need = session.FollowedState?.EndLease(isLeaving) ?? CleaningNeed.None;
         if (need == CleaningNeed.Later && server.IsCockroach)
             need = CleaningNeed.Clean;
@@ -319,18 +328,27 @@ internal sealed class Lease(ClientSession session)
 
         End();
         var resets = server.Pool.IsAlwaysReset || (isLeaving && session.Mode == PoolMode.Session);
+        Task? returning = null;
         if (resets || need == CleaningNeed.Clean || IsLookDue(server) || IsAuditDue(server))
-            ReturnLater(server, resets, need == CleaningNeed.Clean, isLeaving);
+            returning = ReturnLater(server, resets, need == CleaningNeed.Clean, isLeaving);
         else
             server.Pool.Return(server);
+
+        if (hasDrawn)
+            Sequences.Drew(session, server, returning);
     }
 
     /// <summary>Returns a server that has to run something first. Most transactions do not pay for its frame.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void ReturnLater(ServerConnection server, bool resets, bool cleans, bool isLeaving) =>
-        _ = session.Host.Log.WatchAsync(
+    private Task ReturnLater(ServerConnection server, bool resets, bool cleans, bool isLeaving) =>
+        session.Host.Log.WatchAsync(
             resets
-                ? Cleaning.ReturnAsync(server, session.Host.Settings.ServerResetQuery)
+                ? Cleaning.ReturnAsync(
+                    server,
+                    session.Host.Settings.ServerResetQuery,
+                    cleans || session.Mode == PoolMode.Session,
+                    IsLookDue(server)
+                )
                 : Cleaning.ReturnAsync(server, cleans, keepsSequences: !isLeaving, IsAuditDue(server)),
             server.LogName
         );

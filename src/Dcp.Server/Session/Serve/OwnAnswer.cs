@@ -94,16 +94,16 @@ internal static class OwnAnswer
         return true;
     }
 
-    /// <summary>The client's parameters after these statements; null if only a server can tell.</summary>
+    /// <summary>The client's overrides after these statements; null if only a server can tell.</summary>
     private static ParameterValues? ResultOf(ClientSession session, in TextFacts facts)
     {
-        var (values, first) = (session.Parameters, session.AtLogin.Parameters);
+        var (values, first) = (session.Overrides, session.AtLogin.Overrides);
 
         // The rights of a role decide what it may set.
         if (
             !facts.Has(TextTraits.Answerable)
             || session.FollowedState is not { Mode: TransactionState.Follow, IsPinned: false }
-            || first.Count == 0
+            || session.AtLogin.Reported.Count == 0
             || values.HasRole
             || first.HasRole
             || session.IsBetweenHosts
@@ -141,13 +141,30 @@ internal static class OwnAnswer
             step.Name.Text is null
             || step.IsLocal.Text != "false"
             || (sets && step.Value.Text is null)
+            || database.Effects.Names.IsCheckedPerSession(name)
             || !database.Accepted.TryFind(session.Pool.User.Name, name, step.Value.Text, out var value)
             || (database.Config.Identity.Setting is { } signed && SettingNames.Is(name, signed))
         )
             return null;
 
-        value = sets ? value : session.AtLogin.Parameters[name];
+        value = sets ? value : session.AtLogin.Overrides[name];
         return value is null ? values.Without(name) : values.With(name, value);
+    }
+
+    /// <summary>The values that a server would report with these overrides.</summary>
+    private static ParameterValues ReportedAfter(ClientSession session, ParameterValues overrides)
+    {
+        var (values, defaults) = (session.Reported, session.Pool!.Defaults);
+        if (ReferenceEquals(overrides, session.Overrides))
+            return values;
+
+        foreach (var (name, usual) in defaults.Items)
+        {
+            if (overrides[name] != session.Overrides[name])
+                values = values.With(name, overrides[name] ?? usual);
+        }
+
+        return values;
     }
 
     private static void Answer(
@@ -172,6 +189,9 @@ internal static class OwnAnswer
             if (step.Kind is StepKind.DiscardAll or StepKind.DiscardSequences)
                 session.Lease.Sequences.Discard();
 
+            if (step.Name.Text is { } name)
+                session.Uses(name);
+
             if (step.Kind == StepKind.UnlockAll && describes)
                 BackendMessages.WriteRowDescription(
                     client,
@@ -185,7 +205,8 @@ internal static class OwnAnswer
                 BackendMessages.WriteCommandComplete(client, tag);
         }
 
-        ReportedParameters.Take(session, result);
+        ReportedParameters.Tell(session, ReportedAfter(session, result));
+        session.Overrides = result;
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
         var counters = session.Counters;
         counters.OwnAnswers++;

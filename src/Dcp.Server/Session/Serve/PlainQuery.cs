@@ -33,6 +33,25 @@ internal static class PlainQuery
             );
     }
 
+    /// <summary>The facts of that request; none if the input begins with anything else.</summary>
+    internal static TextFacts FactsInFront(ClientSession session)
+    {
+        var input = session.Connection.Input;
+        if (!session.ToServer.IsBetweenMessages)
+            return default;
+
+        if (!OneStatement.TryRead(input, session.ToServer.Longest, out var request))
+            return
+                OneStatement.BodyOf(ref input, FrontendCode.Query, session.ToServer.LongestQuery)
+                    is { IsEmpty: false } sql
+                ? session.Gears.Read(sql)
+                : default;
+
+        return request.Text.IsEmpty
+            ? session.Statements?.FactsOf(request.Name) ?? default
+            : session.Gears.Read(request.Text);
+    }
+
     /// <summary>
     /// Sends the client's request to its server, or passes on the answer. Returns the server's state then; null if
     /// there is anything else to do.
@@ -72,9 +91,9 @@ internal static class PlainQuery
             return false;
 
         if (
-            !facts.IsPlain
-            && server.Replies.Status == TransactionStatus.Idle
-            && session.FollowedState is { MustLook: true }
+            (!facts.IsPlain || facts.Details is not null)
+            && session.FollowedState is { MustLook: true } state
+            && EndsTransaction(server, facts, state)
         )
             StateQuery.AskAhead(session, server);
 
@@ -86,6 +105,12 @@ internal static class PlainQuery
         lease.IsPlain = true;
         return true;
     }
+
+    /// <summary>No transaction is open after this request, and the question for its state is known before.</summary>
+    private static bool EndsTransaction(ServerConnection server, in TextFacts facts, StateWatch state) =>
+        server.Replies.Status == TransactionStatus.Idle
+            ? !facts.IsPlain
+            : facts.Steps is [{ Kind: StepKind.End }] && state.Ledger is not { HasDirectChanges: true };
 
     private static bool TrySendQuery(
         ClientSession session,
@@ -102,7 +127,10 @@ internal static class PlainQuery
 
         session.Lease.Prelude?.Send(server);
         session.FollowedState?.Ran(facts);
-        (facts.IsPlain ? session.UsedStatements : session.FollowedStatements)?.Ran(facts);
+
+        // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
+        var isInert = facts.IsPlain && (facts.Details is null || !facts.Has(TextTraits.Data));
+        (isInert ? session.UsedStatements : session.FollowedStatements)?.Ran(facts);
         server.Replies.Sent(Request.Query);
         server.Connection!.Write(input);
         return true;
@@ -184,6 +212,7 @@ internal static class PlainQuery
                 facts.Has(TextTraits.Data | TextTraits.Routine)
                 && !facts.Has(TextTraits.Signals | TextTraits.TakesAll)
                 && (facts.All & ~Afterwards) == 0
+                && (session.StartupValues is null || !(facts.MayReset || facts.CodeMayReset))
                 && session.FollowedState is not { Mode: TransactionState.Refuse }
             );
     }

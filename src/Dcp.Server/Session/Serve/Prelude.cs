@@ -20,7 +20,7 @@ internal sealed class Prelude
     private const int LongestReply = 32 * 1024;
 
     [ThreadStatic]
-    private static List<KeyValuePair<string, string?>>? s_changes;
+    private static List<RestoreStep>? s_steps;
 
     private readonly ClientSession _session;
 
@@ -43,13 +43,10 @@ internal sealed class Prelude
     /// </summary>
     internal int Taken { get; private set; }
 
-    /// <summary>A Bind and an Execute of the unnamed statement.</summary>
-    private static ReadOnlySpan<byte> Run => "B\0\0\0\f\0\0\0\0\0\0\0\0"u8 + "E\0\0\0\t\0\0\0\0\0"u8;
-
     /// <summary>A prelude can do all that this server needs before the client's next request.</summary>
     internal static bool Fits(ClientSession session, ServerConnection server)
     {
-        var (wanted, present) = (session.Parameters, server.Parameters);
+        var (wanted, present) = (session.Overrides, server.Overrides);
         return !server.IsCockroach
             && session
                 is {
@@ -63,10 +60,12 @@ internal sealed class Prelude
             && session.ToServer.IsBetweenMessages
             && IsSkippedWhole(session.Connection.Input)
             && (server.Dirt != Dirt.All || (server.Prepared.Count == 0 && server.Channels.IsEmpty))
-            && session.Prepared.Matches(server.Prepared)
+            && server.Prepared.Serves(session.Prepared)
+            && !Prepare.LacksNames(session, server)
+            && !MayBeRejected(server.Pool, wanted)
             && session.Channels.Matches(server.Channels)
             && (wanted[SettingNames.SessionUser] ?? present[SettingNames.SessionUser]) is null
-            && (((wanted.Rules | present.Rules) & SqlRules.OtherEncoding) == 0 || IsAscii(wanted));
+            && (((session.Reported.Rules | server.Reported.Rules) & SqlRules.OtherEncoding) == 0 || wanted.IsAscii);
     }
 
     /// <summary>Writes the statements, unless that has happened. The client's request has to follow at once.</summary>
@@ -81,33 +80,45 @@ internal sealed class Prelude
         var input = _session.Connection.Input;
         input.CopyTo(_request = ArrayPool<byte>.Shared.Rent(input.Length));
         (_length, Taken, _isCanceled) = (input.Length, 0, false);
-        var (wanted, before) = (_session.Parameters, server.Parameters);
-        var resets = (server.Dirt & Dirt.Settings) != 0;
-        var changes = s_changes ??= [];
-        wanted.ListChanges(PresentOf(server, resets), changes);
-        _session.Counters.Restores += changes.Count > 0 ? 1 : 0;
-        server.OwesReports = resets || wanted.HasRole || before.HasRole;
-        foreach (var (name, _) in changes)
+        var (wanted, before) = (_session.Overrides, server.Overrides);
+        var steps = s_steps ??= [];
+        Plan(server, steps);
+        _session.Counters.Restores += wanted.Matches(before) ? 0 : 1;
+        var reports = (server.Dirt & Dirt.Settings) != 0;
+        foreach (var (sql, name, _) in steps)
         {
-            server.OwesReports |= server.IsReported(name);
+            reports |= name is null
+                ? sql == SettingsRestore.ResetAll
+                : server.IsReported(name) || ParameterValues.IsRole(name);
 
             // These count from the beginning of a transaction.
-            mayJoin &= !name.Contains("transaction_", StringComparison.OrdinalIgnoreCase);
+            mayJoin &= name?.Contains("transaction_", StringComparison.OrdinalIgnoreCase) != true;
         }
 
-        var joins = mayJoin && !server.OwesReports && server.Dirt == Dirt.None;
+        // A function may have deallocated dcp's own statement, and a stranger may have replaced it.
+        var mayKeep = (server.Dirt & Dirt.Settings) == 0 && _session.Host.Settings.MaxPreparedStatements > 0;
+        var joins = mayJoin && !reports;
         if (!joins)
-            Write(server, server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN");
+            Write(server, new(server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN"));
 
-        WriteChanges(server, wanted, changes);
+        foreach (var step in steps)
+            Write(server, step, mayKeep);
+
+        if (SignedIdentity.Of(_session, server) is { } identity)
+        {
+            identity.Write(server);
+            server.Unqueued++;
+        }
+
         if (!joins)
-            Write(server, "COMMIT");
+            Write(server, new("COMMIT"));
 
         _session.Lease.Joined = joins ? before : null;
-        server.Parameters = server.OwesReports ? WithReported(server, wanted, changes) : wanted;
+        server.OwesReports |= reports;
+        server.Restored(wanted, steps);
         server.Statements.DoubtUnnamed();
         server.Dirt = Dirt.None;
-        changes.Clear();
+        steps.Clear();
     }
 
     /// <summary>Notes bytes of the request that were sent.</summary>
@@ -181,123 +192,51 @@ internal sealed class Prelude
         return false;
     }
 
-    private static bool IsAscii(ParameterValues values)
+    /// <summary>A failed prelude costs its server, while <see cref="Prepare"/> can drop the value and continue.</summary>
+    private static bool MayBeRejected(Pool pool, ParameterValues wanted)
     {
-        foreach (var (name, value) in values.Items)
+        foreach (var (name, value) in pool.Rejected.Items)
         {
-            if (!Ascii.IsValid(name) || !Ascii.IsValid(value))
-                return false;
+            if (wanted.Has(name, value))
+                return true;
         }
 
-        return true;
+        return false;
     }
 
-    /// <summary>The server's parameters that need no statement if the client has the same.</summary>
-    private ParameterValues PresentOf(ServerConnection server, bool resets)
+    private void Plan(ServerConnection server, List<RestoreStep> steps)
     {
-        var (startup, present) = (_session.StartupValues, resets ? server.Defaults : server.Parameters);
-        if (!resets || startup is null)
-            return startup?.WithoutHidden(server, _session.Parameters, present) ?? present;
-
-        // The database's defaults may have changed since the server's login.
-        return present.Where(name => !startup.Has(name));
-    }
-
-    private void WriteChanges(
-        ServerConnection server,
-        ParameterValues wanted,
-        List<KeyValuePair<string, string?>> changes
-    )
-    {
-        // A role may not be allowed to change the other settings, so it is reset first and set last.
+        var present = server.Overrides;
         if (server.Dirt == Dirt.All)
         {
             foreach (var sql in Cleaning.OfStranger)
-                Write(server, sql);
+                steps.Add(new(sql));
 
             server.SequencesOf = _session.Id;
-        }
-        else if (server.OwesReports && server.Parameters.HasRole)
-        {
-            Write(server, "RESET ROLE");
+            present = ParameterValues.Empty;
         }
 
         if ((server.Dirt & Dirt.Sequences) != 0)
-            Write(server, "DISCARD SEQUENCES");
+            steps.Add(new("DISCARD SEQUENCES"));
 
-        if ((server.Dirt & Dirt.Settings) != 0)
-        {
-            Write(server, "RESET ALL");
-            Write(server, $"SET seed TO {Cleaning.NewSeed()}");
-        }
+        var resetsAll = (server.Dirt & Dirt.Settings) != 0;
+        if (resetsAll)
+            steps.Add(new(null, "seed", Cleaning.NewSeed()));
 
-        foreach (var (name, value) in changes)
-        {
-            if (!ParameterValues.IsRole(name))
-                Write(server, SetOf(name, value));
-        }
-
-        if (server.OwesReports && wanted[SettingNames.Role] is { } role)
-            Write(server, $"SET ROLE {Quote.Text(role)}");
-
-        if (SignedIdentity.Of(_session, server) is { } identity)
-        {
-            identity.Write(server);
-            server.Unqueued++;
-        }
+        var rechecks = _session.RoleChosenAt > server.RoleSetAt;
+        SettingsRestore.Plan(
+            server.Pool.Database.Effects.Names,
+            present,
+            _session.Overrides,
+            steps,
+            rechecks,
+            resetsAll
+        );
     }
 
-    /// <summary>
-    /// The server's parameters after the prelude, with the reported ones as it has last reported them.
-    /// </summary>
-    private static ParameterValues WithReported(
-        ServerConnection server,
-        ParameterValues wanted,
-        List<KeyValuePair<string, string?>> scratch
-    )
+    private static void Write(ServerConnection server, in RestoreStep step, bool mayKeep = false)
     {
-        scratch.Clear();
-        server.Parameters.ListChanges(wanted, scratch);
-        foreach (var (name, value) in scratch)
-            wanted = value is not null && server.IsReported(name) ? wanted.With(name, value) : wanted;
-
-        return wanted;
-    }
-
-    /// <summary>The statement for a change. SET costs the database a fraction of a query with set_config.</summary>
-    private static string SetOf(string name, string? value)
-    {
-        var list =
-            value is null ? null
-            : SettingNames.IsList(name) ? ListOf(value)
-            : Quote.Text(value);
-        if (name.Length <= SettingReader.LongestName && Ascii.IsValid(name) && (value is null || list is not null))
-            return list is null ? $"RESET {Quote.Name(name)}" : $"SET {Quote.Name(name)} TO {list}";
-
-        return $"SELECT pg_catalog.set_config({Quote.Text(name)},{(value is null ? "NULL" : Quote.Text(value))},false)";
-    }
-
-    /// <summary>The list itself if SET would write it in the same way; otherwise null.</summary>
-    private static string? ListOf(string value)
-    {
-        foreach (var item in value.Split(", "))
-        {
-            var name = item is ['"', .. var inner, '"'] ? inner : item;
-            if (
-                name.Length is 0 or > SettingReader.LongestName
-                || !Ascii.IsValid(name)
-                || Keywords.Identifier(name) != item
-            )
-                return null;
-        }
-
-        return value;
-    }
-
-    private static void Write(ServerConnection server, string sql)
-    {
-        FrontendMessages.WriteParse(server.Connection!, "", sql);
-        server.Connection!.Write(Run);
+        SettingsRestore.Write(server, step, mayKeep);
         server.Unqueued++;
     }
 

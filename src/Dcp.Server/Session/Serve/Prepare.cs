@@ -1,6 +1,5 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
-using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -12,6 +11,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class Prepare
 {
+    private const int MaxRejected = 100;
+
     /// <summary>
     /// Client and server already have the same state. Equal sets are replaced by one object, which makes the next
     /// comparison fast.
@@ -20,25 +21,28 @@ internal static class Prepare
     {
         if (server.Dirt != Dirt.None || server.Pool.Database.SignsIdentity || session.IsBetweenHosts)
             return false;
-        if (session.StartupValues?.IsHidden(server, session.Parameters) == true)
+        if (session.RoleChosenAt > server.RoleSetAt || LacksNames(session, server))
             return false;
         if (
-            ReferenceEquals(session.Parameters, server.Parameters)
+            ReferenceEquals(session.Overrides, server.Overrides)
             && ReferenceEquals(session.Prepared, server.Prepared)
             && ReferenceEquals(session.Channels, server.Channels)
         )
             return true;
         if (
-            !session.Parameters.Matches(server.Parameters)
-            || !session.Prepared.Matches(server.Prepared)
+            !session.Overrides.Matches(server.Overrides)
+            || !server.Prepared.Serves(session.Prepared)
             || !session.Channels.Matches(server.Channels)
         )
             return false;
-        session.Parameters = server.Parameters = ParameterValues.Common(session.Parameters, server.Parameters);
-        session.Prepared = server.Prepared;
+        session.Overrides = server.Overrides = ParameterValues.Common(session.Overrides, server.Overrides);
         server.Channels = session.Channels;
         return true;
     }
+
+    /// <summary>The client has used custom settings that may not be defined on this server.</summary>
+    internal static bool LacksNames(ClientSession session, ServerConnection server) =>
+        (session.DefinedNames & ~server.DefinedNames) != 0;
 
     /// <summary>
     /// Prepares the server. True also if the server was given up before it received anything of the client. False if
@@ -55,26 +59,14 @@ internal static class Prepare
             return await move.ArriveAsync(session);
 
         server.Notified = session.KeepsServer ? Listening.Reader(session, isNew: false) : null;
-        var wanted = session.Parameters;
-        // A value that the client has set to the database's default must look as if it had been set, whichever client
-        // had the server before.
-        var present = session.StartupValues is { } values
-            ? values.WithoutHidden(server, wanted, server.Parameters)
-            : server.Parameters;
-        var changes = wanted.ChangesFrom(present);
-        if (changes.Length > 0 && server is { InRecovery: true, Replies.Status: TransactionStatus.Idle })
-            changes = TargetRole.ForStandby(changes);
-
-        var error = changes.Length > 0 ? await ServerQuery.RunAsync(server, changes) : null;
-        session.Counters.Restores += changes.Length > 0 ? 1 : 0;
+        var (error, failed) = await RestoreSettingsAsync(session, server);
         if (error is null && SignedIdentity.Of(session, server) is { } identity)
             error = await identity.SendAsync(server);
 
         if (error is not null || !server.IsQuiet)
-            return GiveUp(session, server, error);
+            return GiveUp(session, server, error, failed);
         session.Lease.Lost = 0;
-        Apply(session, server, wanted);
-        if (!session.Prepared.Matches(server.Prepared))
+        if (!server.Prepared.Serves(session.Prepared))
         {
             error = await PrepareTextsAsync(session, server);
             if (error is not null)
@@ -107,6 +99,69 @@ internal static class Prepare
         || session.Channels.Matches(server.Channels)
         || (session.FollowedState is { Pins: var holds } && (holds & StateEffects.Listens) != 0);
 
+    private static async Task<(ErrorFields? Error, RestoreStep? Failed)> RestoreSettingsAsync(
+        ClientSession session,
+        ServerConnection server
+    )
+    {
+        var rechecks = session.Waiter.InLogin || session.RoleChosenAt > server.RoleSetAt;
+        session.Counters.Restores += session.Overrides.Matches(server.Overrides) ? 0 : 1;
+        var (error, failed) = await SettingsRestore.RunAsync(server, session.Overrides, rechecks);
+        while (error is not null && failed is { Sql: null, Name: { } name } && IsRejectedByLibrary(server, name, error))
+        {
+            Drop(session, server.Pool, name, error);
+            (error, failed) = await SettingsRestore.RunAsync(server, session.Overrides, rechecks);
+        }
+
+        if (error is not null)
+            return (error, failed);
+
+        session.Overrides = server.Overrides;
+        if (LacksNames(session, server) && server.Replies.Status == TransactionStatus.Idle)
+        {
+            foreach (
+                var name in session.Pool!.Database.Effects.Custom.NamesOf(session.DefinedNames & ~server.DefinedNames)
+            )
+                await server.Defaults.DefineAsync(name);
+
+            server.DefinedNames |= session.DefinedNames;
+        }
+
+        server.OwesReports |= !ReferenceEquals(session.Reported, server.Reported);
+        return (null, null);
+    }
+
+    /// <summary>
+    /// A library that another client has loaded rejects a value that a new session accepts. When PostgreSQL loads that
+    /// library in a session, it drops the value with a warning.
+    /// </summary>
+    private static bool IsRejectedByLibrary(ServerConnection server, string name, ErrorFields error) =>
+        server is { IsUsable: true, IsCockroach: false }
+        && server.Pool.Database.Effects.Names.IsPlaceholder(name)
+        && error.SqlState
+            is SqlState.InvalidName
+                or SqlState.CannotChangeParameter
+                or SqlState.InvalidParameterValue
+                or SqlState.InsufficientPrivilege
+        && server.HasServed;
+
+    private static void Drop(ClientSession session, Pool pool, string name, ErrorFields error)
+    {
+        if (pool.Rejected.Count < MaxRejected)
+            pool.Rejected = pool.Rejected.With(name, session.Overrides[name]!);
+
+        if (session.AtLogin.Overrides[name] == session.Overrides[name])
+            session.AtLogin = session.AtLogin with { Overrides = session.AtLogin.Overrides.Without(name) };
+
+        session.Overrides = session.Overrides.Without(name);
+        session.DefinedNames &= ~pool.Database.Effects.Custom.BitOf(name);
+        if (!session.Waiter.InLogin)
+            BackendMessages.WriteNoticeResponse(
+                session.Connection,
+                ErrorFields.Create("WARNING", error.SqlState, error.Message, error.Detail, error.Hint)
+            );
+    }
+
     /// <summary>Removes the server's dirt. Null if it is clean now; otherwise as <see cref="RunAsync"/>.</summary>
     private static async Task<bool?> CleanAsync(ClientSession session, ServerConnection server)
     {
@@ -117,76 +172,83 @@ internal static class Prepare
             return null;
         }
 
-        if (session.Waiter.InLogin || ++session.Lease.Lost >= Lease.MostLost)
-            return session.Lease.Break("session could not be reset", error);
-
-        Serve.LeaveServer(session, $"session could not be reset: {error.Message}");
-        return true;
+        return TryAnotherServer(session, $"session could not be reset: {error.Message}", server.Connection!.IsAlive)
+            || session.Lease.Break("session could not be reset", error);
     }
 
     /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
-    private static bool GiveUp(ClientSession session, ServerConnection server, ErrorFields? error)
+    private static bool GiveUp(ClientSession session, ServerConnection server, ErrorFields? error, RestoreStep? failed)
     {
         const string reason = "invalid server parameter";
-        var isFree = server.Replies.Status == TransactionStatus.Idle && !session.Waiter.InLogin;
-        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
-        if (isFree && isLost && !session.KeepsServer && ++session.Lease.Lost < Lease.MostLost)
+        var lease = session.Lease;
+        var isFree = server.Replies.Status == TransactionStatus.Idle && (lease.IsUnused || !session.KeepsServer);
+        if (error?.SqlState == SqlState.QueryCanceled && isFree && !session.Waiter.InLogin)
         {
-            // Nothing of the client's request has been sent, so another server can run it.
-            Serve.LeaveServer(session, error?.Message ?? ServerConnection.Crashed);
+            // The cancel request was meant for the client's own request, which no server has begun.
+            lease.Discard(reason);
+            Serve.Refuse(session);
             return true;
         }
 
-        if (error?.SqlState != SqlState.QueryCanceled || !isFree || session.FollowedState is { IsPinned: true })
-            return session.Lease.Break(reason, error);
-        // The cancel request was meant for the client's own request, which no server has begun.
-        session.Lease.Discard(reason);
-        Serve.Refuse(session);
+        // Only the client's own values are its own fault. The other steps remove those of earlier clients.
+        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
+        var isOthers =
+            failed is { Sql: not null }
+            || (failed?.Name is { } name && server.HasUsedTemporary && SettingNames.Is(name, SettingNames.TempBuffers));
+        return (
+                isFree
+                && (isLost || isOthers)
+                && TryAnotherServer(session, error?.Message ?? ServerConnection.Crashed, !isLost)
+            ) || lease.Break(reason, error);
+    }
+
+    /// <summary>Closes a server that has received nothing of the client's request. False after too many.</summary>
+    /// <param name="isSpoiled">The server is alive, but earlier clients have made it useless for this one.</param>
+    internal static bool TryAnotherServer(ClientSession session, string reason, bool isSpoiled)
+    {
+        if (++session.Lease.Lost >= (isSpoiled ? Lease.MaxSpoiled : Lease.MostLost))
+            return false;
+
+        if (session.Waiter.InLogin)
+            session.Lease.Discard(reason);
+        else
+            Serve.LeaveServer(session, reason);
+
         return true;
     }
 
     /// <summary>
-    /// Takes over the settings. The server reports some in its own spelling; the others are known only from the
-    /// statement that set them.
-    /// </summary>
-    private static void Apply(ClientSession session, ServerConnection server, ParameterValues wanted)
-    {
-        foreach (var (name, _) in server.Parameters.Items)
-        {
-            if (wanted[name] is null)
-                server.Parameters = server.Parameters.Without(name);
-        }
-
-        foreach (var (name, value) in wanted.Items)
-        {
-            if (!server.IsReported(name))
-                server.Parameters = server.Parameters.With(name, value);
-        }
-
-        session.Parameters = server.Parameters;
-    }
-
-    /// <summary>
-    /// Makes the server prepare the statements that the client has prepared by SQL, and remove any others. A statement
-    /// that can no longer be prepared is left out. EXECUTE then fails, as it would without a pooler for another reason.
+    /// Makes the server prepare the statements that the client has prepared by SQL, each with the settings that it had
+    /// then, and remove any others. A statement that cannot be prepared now is tried again with the next lease.
     /// </summary>
     private static async Task<ErrorFields?> PrepareTextsAsync(ClientSession session, ServerConnection server)
     {
-        var wanted = session.Prepared;
-        HashSet<string> missing = [];
-        var removal = server.Prepared.Removal(wanted);
+        var removal = server.Prepared.Removal(session.Prepared);
         if (removal.Length > 0 && await ServerQuery.RunAsync(server, removal) is { } error)
             return error;
-        foreach (var (name, text) in wanted.Items)
+
+        List<PreparedText> prepared = [];
+        foreach (var text in session.Prepared.All)
         {
-            if (server.Prepared[name] == text || await ServerQuery.RunAsync(server, text) is not { } refusal)
+            if (server.Prepared.Find(text.Name) is { } present && present.Serves(text))
+            {
+                prepared.Add(present);
                 continue;
-            if (!server.IsUsable)
+            }
+
+            var scope = session
+                .Overrides.Where(name => !PreparedText.DependsOn(name))
+                .WithAll(ParameterValues.Of(text.Scope));
+            var refusal = (await SettingsRestore.RunAsync(server, scope)).Error
+                ?? await ServerQuery.RunAsync(server, text.Sql);
+            if (refusal is null)
+                prepared.Add(text with { PreparedAt = LogicalClock.Next() });
+            else if (!server.IsUsable)
                 return refusal;
-            missing.Add(name);
         }
 
-        server.Prepared = missing.Count == 0 ? wanted : wanted.Without(missing.Contains);
-        return null;
+        server.Prepared = PreparedTexts.Of(prepared);
+        server.OwesReports = true;
+        return (await SettingsRestore.RunAsync(server, session.Overrides)).Error;
     }
 }

@@ -82,7 +82,7 @@ internal static class Relay
         if (!lease.AwaitsNotification || server.Replies.IsBusy)
         {
             var before = server.Connection!.Input.Length;
-            step = relay.Run(server, client, session.Statements, ref session.Parameters, isExchange);
+            step = relay.Run(server, client, session.Statements, isExchange);
             session.Counters.Sent += before - server.Connection.Input.Length;
             if (relay.Queries > 0)
                 lease.Answered(relay.Queries, relay.Transactions);
@@ -130,7 +130,7 @@ internal static class Relay
             return news;
         session.Lease.HasFailed |= session.Lease.Joined is not null && (news & RelayEvents.Failed) != 0;
         session.FollowedState?.Heard(news);
-        session.StartupValues?.Answered(server, news);
+        session.StartupValues?.Answered(news);
         return news;
     }
 }

@@ -6,8 +6,8 @@ internal enum RelayEvents : byte
 {
     None = 0,
 
-    /// <summary>A parameter has changed.</summary>
-    Reported = 1 << 0,
+    /// <summary>LOAD has succeeded.</summary>
+    Loaded = 1 << 0,
 
     /// <summary>SET has succeeded.</summary>
     Set = 1 << 1,

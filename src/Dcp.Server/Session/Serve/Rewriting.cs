@@ -74,7 +74,7 @@ internal static class Rewriting
             gears.Passes(Request.Query, sql, sql.Length, isFollowed: true);
             session.Statements!.Query(server, mentions, input[..length], facts);
         }
-        else if (session.StartupValues?.Reworded(sql, facts) is { } reworded)
+        else if (session.StartupValues?.Reworded(sql, facts, server.Pool.Database.Effects.Names) is { } reworded)
         {
             gears.Passes(Request.Query, sql, sql.Length, isFollowed: true);
             session.Statements?.Ran(facts);

@@ -177,8 +177,8 @@ internal static partial class Serve
             return Next.Wait;
         session.RequestedAt = session.Reactor.Now;
         session.Lease.AskedAt = session.RequestedAt;
-        if (!ReferenceEquals(session.Waiter.Parameters, session.Parameters))
-            session.Waiter.Parameters = session.Parameters;
+        if (!ReferenceEquals(session.Waiter.Parameters, session.Overrides))
+            session.Waiter.Parameters = session.Overrides;
 
         if (session.ServerPool.Rent(session.Waiter) is { } server)
             return Link(session, server);
@@ -195,6 +195,12 @@ internal static partial class Serve
         server.HasServed = true;
         if (session.FollowedState is not null)
             Strangers.Separate(session, server);
+
+        if (!ReferenceEquals(session.Reported, server.Reported))
+            ReportedParameters.Compare(session, server);
+
+        if (server.Pool.SequenceReaders is { } readers)
+            SequenceMemory.Isolate(session, server, readers);
 
         var counters = session.Counters;
         counters.ServerAssignments++;
@@ -227,6 +233,15 @@ internal static partial class Serve
         if (session.Lease.Prelude is { IsSent: true } prelude && prelude.Receive(server) is { } unfinished)
             return After(session, unfinished);
 
+        if (session.Lease.Sequences.IsHolding && IsHoldOver(session, server))
+        {
+            GiveBack(session);
+            return Next.Turn;
+        }
+
+        if (server.Replies is { Doubtful: true, IsBusy: false } && IsBetweenMessages(session))
+            server.Resynchronize();
+
         if (server.CloseNeeded is not null && SessionMove.IsDue(session, server) && IsBetweenMessages(session))
             return Next.Move;
         if (PlainQuery.Run(session, server) is { } done)
@@ -247,6 +262,14 @@ internal static partial class Serve
             ? Next.Turn
             : next;
     }
+
+    /// <summary>A client that is idle after a write has kept its server long enough, or the server has ended.</summary>
+    private static bool IsHoldOver(ClientSession session, ServerConnection server) =>
+        server.Replies.IsInSync
+        && !session.KeepsServer
+        && !session.Lease.AwaitsNotification
+        && IsBetweenMessages(session)
+        && (!server.IsUsable || (session.Lease.Sequences.HasExpired && session.HasNoInput));
 
     /// <summary>There is something for the client, or the server is lost.</summary>
     private static bool HasAnswer(ClientSession session, ServerConnection server) =>
@@ -286,8 +309,15 @@ internal static partial class Serve
         if (session.Lease.Joined is { } before)
             session.Lease.EndJoined(before);
 
+        if (server.HasNewReports)
+            ReportedParameters.Explain(session, server);
+
         if (session.Lease.AskedAhead is not null)
             return Next.Settle;
+
+        // The next turn finds out where the answers to a failed COPY end.
+        if (server.Replies.Doubtful)
+            return Next.Turn;
 
         if (MustSettle(session))
         {
@@ -302,8 +332,7 @@ internal static partial class Serve
             return IsBetweenMessages(session) ? Next.Settle : Next.Turn;
         }
 
-        // This includes a server with uncertain replies. It has the client's state, and no other client gets it.
-        KeepOrGiveBack(session);
+        KeepOrGiveBack(session, mayHold: true);
         return Next.Turn;
     }
 
@@ -329,13 +358,15 @@ internal static partial class Serve
             return false;
         if (session.Lease.Server is null)
             return true;
-        KeepOrGiveBack(session);
+
+        // Only a new lease sends the signed identity, which the client may have reset.
+        KeepOrGiveBack(session, mayHold: !session.Pool!.Database.SignsIdentity);
         return true;
     }
 
-    private static void KeepOrGiveBack(ClientSession session)
+    private static void KeepOrGiveBack(ClientSession session, bool mayHold)
     {
-        if (!session.KeepsServer)
+        if (!session.KeepsServer && !(mayHold && session.Lease.Sequences.TryHold(session, session.Lease.Server!)))
         {
             GiveBack(session);
             return;

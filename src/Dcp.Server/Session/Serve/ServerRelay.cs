@@ -100,18 +100,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     }
 
     /// <summary>
-    /// Handles as much of the server's input as possible, up to the point where the server is in sync. The client's
-    /// parameters follow the server's.
+    /// Handles as much of the server's input as possible, up to the point where the server is in sync.
     /// </summary>
     /// <param name="isExchange">The client is not told of changed parameters or the end of the request. The
     /// <see cref="Exchange"/> does that.</param>
-    internal RelayStep Run(
-        ServerConnection server,
-        Connection client,
-        StatementRelay? statements,
-        ref ParameterValues parameters,
-        bool isExchange
-    )
+    internal RelayStep Run(ServerConnection server, Connection client, StatementRelay? statements, bool isExchange)
     {
         Queries = Transactions = 0;
         _statements = statements;
@@ -126,7 +119,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             if (_scanner.TryWhole(rest, out var total))
             {
                 var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
-                result = Take(server, (BackendCode)_scanner.Type, body, ref parameters);
+                result = Take(server, (BackendCode)_scanner.Type, body);
                 if (result == RelayStep.OutOfStep)
                     break;
                 if (_passes)
@@ -141,7 +134,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             }
             else
             {
-                result = Split(server, client, ref cursor, ref parameters);
+                result = Split(server, client, ref cursor);
             }
 
             if (server.Replies.HasMade)
@@ -180,12 +173,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     private bool InBodyless =>
         !_scanner.AtBoundary && _scanner.HeaderFilled == MessageScanner.HeaderSize && _scanner.BodyLeft == 0;
 
-    private RelayStep Split(
-        ServerConnection server,
-        Connection client,
-        ref RelayCursor cursor,
-        ref ParameterValues parameters
-    )
+    private RelayStep Split(ServerConnection server, Connection client, ref RelayCursor cursor)
     {
         var result = _scanner.Next(cursor.Rest, out var taken);
         switch (result)
@@ -205,7 +193,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                         == AssembleResult.NeedMore;
                 if (_collecting)
                     return RelayStep.NeedInput;
-                var next = Take(server, code, default, ref parameters);
+                var next = Take(server, code, default);
                 if (next == RelayStep.OutOfStep)
                     return next;
                 if (_passes)
@@ -223,22 +211,17 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                     cursor.Pass(taken);
                 if (!_collecting)
                     return RelayStep.NeedInput;
-                return Collect(server, client, part, ref parameters);
+                return Collect(server, client, part);
         }
     }
 
-    private RelayStep Collect(
-        ServerConnection server,
-        Connection client,
-        ReadOnlySpan<byte> part,
-        ref ParameterValues parameters
-    )
+    private RelayStep Collect(ServerConnection server, Connection client, ReadOnlySpan<byte> part)
     {
         var header = _scanner.Header;
         if (_assembler!.Add(part, out var body) != AssembleResult.Message)
             return RelayStep.NeedInput;
         _collecting = false;
-        var step = Take(server, (BackendCode)_scanner.Type, body, ref parameters);
+        var step = Take(server, (BackendCode)_scanner.Type, body);
         if (_passes)
         {
             client.Write(header);
@@ -270,12 +253,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     private static bool IsRewritten(in PendingRequest request) =>
         request is { Named: not null, Statement: not null } or { Rewording: not null };
 
-    private RelayStep Take(
-        ServerConnection server,
-        BackendCode code,
-        ReadOnlySpan<byte> body,
-        ref ParameterValues parameters
-    )
+    private RelayStep Take(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
     {
         _passes = true;
         switch (code)
@@ -283,8 +261,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             case BackendCode.ReadyForQuery:
                 return Ready(server, body);
             case BackendCode.ParameterStatus:
-                _news |= server.OwesReports ? RelayEvents.None : RelayEvents.Reported;
-                Follow(server, body, ref parameters);
+                Follow(server, body);
                 return RelayStep.NeedInput;
             case BackendCode.NotificationResponse when !body.IsEmpty:
                 _passes = false;
@@ -349,9 +326,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             _news |= RelayEvents.Committed;
         else if (CommandTag.RollsBack(tag))
             _news |= RelayEvents.RolledBack;
-        // In an exchange, the reset setting is known.
-        if (!_isExchange && CommandTag.ResetsSettings(tag))
-            server.ForgetUnreported();
+        else if (tag.SequenceEqual("LOAD\0"u8))
+            _news |= RelayEvents.Loaded;
+        // Where settings are tracked, they are settled before another client gets the server.
+        if (session.FollowedState is null && CommandTag.ResetsSettings(tag))
+            server.DoubtUnreported();
         if (CommandTag.TakesAllStatements(tag))
         {
             server.Replies.Deallocated(_statements?.Mine);
@@ -402,7 +381,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (_reconciles)
         {
             _reconciles = false;
-            ReportedParameters.Reconcile(session, server);
+            ReportedParameters.Tell(session, server.Reported, server.Superuser);
             BackendMessages.WriteReadyForQuery(client, server.Replies.Status);
         }
 
@@ -421,9 +400,9 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         var text = StatementErrors.Rename(body, statement.ServerName, named.Name);
         if (_failed.Request is Request.Bind or Request.Describe && StatementErrors.IsStale(body))
             statement.IsRetired = true;
-        // The statement is prepared again when it is next used.
+        // Others are probably gone too. Each is prepared again when it is next used.
         if (_failed.Request is Request.Bind or Request.Describe && StatementErrors.IsMissing(body))
-            server.Statements.Remove(statement);
+            server.Statements.Doubt();
         _failed = default;
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
         header[0] = (byte)BackendCode.ErrorResponse;
@@ -452,7 +431,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 Transactions++;
             _passes = !_isExchange || !isLast;
             if (server.OwesReports)
-                EndReports(server);
+                (server.OwesReports, _reconciles, _passes) = (false, _passes, false);
         }
 
         if (!isLast)
@@ -462,27 +441,15 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         return isIdle ? RelayStep.InSync : RelayStep.InTransaction;
     }
 
-    /// <summary>Notes the ReadyForQuery by which the server has reported all changes of a prelude.</summary>
-    private void EndReports(ServerConnection server)
-    {
-        server.OwesReports = false;
-        if (!session.Parameters.Matches(server.Parameters))
-            _news |= RelayEvents.Reported;
-
-        (_reconciles, _passes) = (_passes, false);
-    }
-
-    /// <summary>
-    /// Notes a parameter that the client's own statement has changed. It applies to the client on any server.
-    /// </summary>
-    private void Follow(ServerConnection server, ReadOnlySpan<byte> body, ref ParameterValues parameters)
+    /// <summary>Notes a parameter that the server reports.</summary>
+    private void Follow(ServerConnection server, ReadOnlySpan<byte> body)
     {
         _passes = !_isExchange && !server.OwesReports;
         if (!ParameterStatusMessage.TryParse(body, out var status))
             return;
         var name = Encoding.UTF8.GetString(status.Name);
         var value = Encoding.UTF8.GetString(status.Value);
-        var isSame = ReferenceEquals(parameters, server.Parameters);
+        var isSame = ReferenceEquals(session.Reported, server.Reported);
         server.Follow(name, value);
         if (_passes && name == ParameterValues.Superuser)
             ReportedSuperuser = value;
@@ -491,6 +458,6 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (!_passes && ParameterValues.IsFact(name))
             (_facts ??= []).Add(new(name, value));
         if (_passes && !ParameterValues.IsFact(name))
-            parameters = isSame ? server.Parameters : parameters.With(name, value);
+            session.Reported = isSame ? server.Reported : session.Reported.With(name, value);
     }
 }

@@ -12,7 +12,7 @@ internal sealed class StateAnswer
         {
             if (row is [{ Length: 1 } kind, { } name, { } value])
                 Add(kind[0], name, value);
-            else if (row is ["s", { } other, null])
+            else if (row is ["s" or "d", { } other, null])
                 (unset ??= []).Add(other);
         }
 
@@ -21,10 +21,13 @@ internal sealed class StateAnswer
     }
 
     /// <summary>
-    /// Settings that were set in the session, in the database's spelling, including the role and the session's user. If
-    /// a name occurs twice, the first value counts.
+    /// The settings that pg_settings lists as set in the session, and the values of those that were asked for by name,
+    /// whether they are set or not. If a name occurs twice, the first value counts.
     /// </summary>
     internal Dictionary<string, string> Settings { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The privileged settings among them that were set to their defaults.</summary>
+    internal string[] BackAtDefault { get; private set; } = [];
 
     internal List<KeyValuePair<string, string>> Prepared { get; } = [];
 
@@ -41,23 +44,17 @@ internal sealed class StateAnswer
     /// </summary>
     internal bool HasOtherLetters { get; private set; }
 
-    /// <summary>Notes a value that is known without a question, in place of an earlier one.</summary>
-    internal void Set(string name, string value)
-    {
-        Settings.Remove(name);
-        HasOtherLetters |= !Ascii.IsValid(value) || !Ascii.IsValid(name);
-        if (value.Length > 0 || !SettingNames.IsCustom(name))
-            Settings[name] = value;
-    }
-
     private void Add(char kind, string name, string value)
     {
         HasOtherLetters |= !Ascii.IsValid(value) || !Ascii.IsValid(name);
         switch (kind)
         {
             case 's':
-                if (!IsNothing(name, value))
-                    Settings.TryAdd(name, value);
+                Settings.TryAdd(name, value);
+                break;
+            case 'd':
+                Settings.TryAdd(name, value);
+                BackAtDefault = [.. BackAtDefault, name];
                 break;
             case 'h':
                 Fingerprint = value;
@@ -79,10 +76,4 @@ internal sealed class StateAnswer
                 break;
         }
     }
-
-    /// <summary>
-    /// The value stands for none: no role, or a custom setting that was reset and is therefore empty.
-    /// </summary>
-    private static bool IsNothing(string name, string value) =>
-        name == "role" ? value == "none" : value.Length == 0 && name.Contains('.', StringComparison.Ordinal);
 }

@@ -41,6 +41,11 @@ internal static class StateQuestion
         ValueIfSet =
             "CASE WHEN source OPERATOR(pg_catalog.=) 'session'::pg_catalog.text THEN pg_catalog.current_setting(name) END";
 
+    /// <summary>A privileged setting that was set back to its default gets a kind of its own.</summary>
+    private const string ListingOnPostgres =
+        "SELECT CASE WHEN context OPERATOR(pg_catalog.=) 'user'::pg_catalog.text OR setting OPERATOR(pg_catalog.<>) reset_val"
+        + $" THEN 's' ELSE 'd' END,name,{ValueIfSet} FROM pg_catalog.pg_settings WHERE {SetOnPostgres}{OfModules}";
+
     private const string Limit = "statement_timeout";
 
     /// <param name="about">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, Temporary,
@@ -60,13 +65,16 @@ internal static class StateQuestion
 
         if ((about & StateEffects.Settings) != 0)
         {
-            Add(
-                sql,
-                $"{Row('s', "name", isCockroach ? "pg_catalog.current_setting(name)" : ValueIfSet, isCockroach)} FROM pg_catalog.pg_settings WHERE "
-            );
-            sql.Append(isCockroach ? SetOnCockroach : SetOnPostgres + OfModules);
+            if (isCockroach)
+                Add(
+                    sql,
+                    $"{Row('s', "name", "pg_catalog.current_setting(name)", isCockroach)} FROM pg_catalog.pg_settings WHERE {SetOnCockroach}"
+                );
+
             Add(sql, Row('s', "'role'", "pg_catalog.current_setting('role')", isCockroach));
             Add(sql, Row('s', "'session_authorization'", "session_user", isCockroach));
+            if (!isCockroach)
+                Add(sql, ListingOnPostgres);
         }
 
         foreach (var name in hashed is null ? custom : [])

@@ -245,7 +245,9 @@ internal struct FactsBuilder
             Add(StateEffects.Unsure, "sets the seed of random()");
         else if (IsOwn)
             Add(step.Tag == "RESET" ? StateEffects.Resets : StateEffects.Settings, _why ?? $"sets {name}");
-        else if (step.Kind == StepKind.Reset && !SettingNames.IsCustom(name!))
+        else if (step.Kind == StepKind.Reset && SettingNames.IsUnlisted(name!))
+            AddSettings([name!], StateEffects.Settings | StateEffects.Resets, _why ?? $"resets {name}");
+        else if (step.Kind == StepKind.Reset)
             Add(StateEffects.AnySetting, $"resets {name}");
         else
             AddSettings([name!], StateEffects.Settings, _why ?? $"sets {name}");

@@ -107,12 +107,17 @@ internal static class SettingReader
 
         var value = reader;
         var step = ReadArguments(ref reader, facts);
-        facts.Setting(step with { IsUncertain = true });
 
-        // NULL resets the setting. Its value does not show that, except that a custom setting is empty then.
+        // NULL resets the setting. Only a list shows whether that has happened, unless it lacks the setting.
         ReadArgument(ref value, facts);
-        var lasts = step.IsLocal.TruthIn(default) != true;
-        if (lasts && step.Name.Text is { } name && !SettingNames.IsCustom(name) && value.IsBefore("null"u8))
+        var resets = value.IsBefore("null"u8);
+        facts.Setting(step with { Kind = resets ? StepKind.Reset : StepKind.Set, IsUncertain = true });
+        if (
+            resets
+            && step.IsLocal.TruthIn(default) != true
+            && step.Name.Text is { } name
+            && !SettingNames.IsUnlisted(name)
+        )
             facts.Add(StateEffects.AnySetting, $"resets {name}");
     }
 
@@ -198,7 +203,7 @@ internal static class SettingReader
     private static void ResetAll(ref SqlReader reader, ref FactsBuilder facts)
     {
         facts.Add(
-            facts.IsOwn ? StateEffects.Resets : StateEffects.AnySetting | StateEffects.Rescopes,
+            facts.IsOwn ? StateEffects.Resets : StateEffects.Resets | StateEffects.AnySetting | StateEffects.Rescopes,
             "runs RESET ALL"
         );
         reader.Read();

@@ -133,7 +133,9 @@ internal static class StatementReader
                 Declare(ref reader, ref facts);
                 break;
             case "load":
-                facts.Add(StateEffects.Unknown, "loads a library");
+                // Outside of code, the command tag shows whether it has succeeded.
+                var lasts = facts.IsOwn ? StateEffects.None : StateEffects.Keeps | StateEffects.Lasts;
+                facts.Add(StateEffects.Unknown | lasts, "loads a library");
                 break;
             case "grant" or "revoke" or "comment" or "security" or "reassign":
                 facts.Use(NameKey.SchemaChange);
@@ -265,6 +267,7 @@ internal static class StatementReader
         }
 
         facts.Add(StateEffects.Prepares, "runs PREPARE");
+        facts.Step(new(StepKind.Prepare));
         facts.Mention(reader, prepares: true);
         while (!reader.IsEnd && !reader.Skip("as"u8))
             reader.Read();

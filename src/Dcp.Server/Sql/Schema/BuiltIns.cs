@@ -20,6 +20,9 @@ internal sealed partial class BuiltIns
     private readonly Dictionary<ulong, NameEffect> _byName = [];
     private readonly Dictionary<uint, NameEffect> _byId = [];
 
+    /// <summary>The settings that need no privilege and those of preloaded modules, with their contexts.</summary>
+    private readonly Dictionary<string, string> _contexts = new(StringComparer.OrdinalIgnoreCase);
+
     /// <param name="rows">Rows of <see cref="SchemaQuestion.BuiltIns"/>.</param>
     internal BuiltIns(IEnumerable<string?[]> rows)
     {
@@ -27,6 +30,12 @@ internal sealed partial class BuiltIns
         {
             if (row is [_, { } view, { } settings])
                 (SettingsView, Settings) = (uint.Parse(view, CultureInfo.InvariantCulture), settings.Split(' '));
+
+            foreach (var pair in row is [_, { } contexts] ? contexts.Split(' ') : [])
+            {
+                if (pair.Split('=') is [var setting, var context])
+                    _contexts[setting] = context;
+            }
 
             if (row is not [_, { } id, { } name, { } volatility, { } marks])
                 continue;
@@ -74,6 +83,15 @@ internal sealed partial class BuiltIns
 
     /// <summary>Only the keywords and <see cref="Understood"/>.</summary>
     internal static BuiltIns Least => field ??= new([]);
+
+    /// <summary>Only a superuser or a grant allows SET and RESET of this setting. False if that is unknown.</summary>
+    internal bool NeedsPrivilege(string name) =>
+        _contexts.TryGetValue(name, out var context)
+            ? context != "user"
+            : _contexts.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.Is(name, "seed");
+
+    /// <summary>Every session accepts any value for this custom setting, until a library that defines it is loaded.</summary>
+    internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contexts.ContainsKey(name);
 
     internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);
 

@@ -88,6 +88,15 @@ internal sealed class KnownNames
         return new KnownNames(effects, routesReads: true, custom);
     }
 
+    /// <inheritdoc cref="BuiltIns.NeedsPrivilege"/>
+    internal bool NeedsPrivilege(string setting) => _builtIns.NeedsPrivilege(setting);
+
+    /// <inheritdoc cref="BuiltIns.IsPlaceholder"/>
+    internal bool IsPlaceholder(string setting) => _builtIns.IsPlaceholder(setting);
+
+    /// <summary>The database may refuse a value today that it has accepted from the same user before.</summary>
+    internal bool IsCheckedPerSession(string setting) => SettingNames.NamesObject(setting) || NeedsPrivilege(setting);
+
     /// <summary>The effect of a name; null if the database has no such function, or no such table with one.</summary>
     internal NameEffect? Find(ulong key)
     {

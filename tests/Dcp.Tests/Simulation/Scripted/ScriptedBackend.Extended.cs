@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Sql;
 using Dcp.Tests.Wire.Messages;
 using Dcp.Wire;
 
@@ -96,8 +97,13 @@ internal sealed partial class ScriptedBackend
         if (IsRefused(sql))
             return FailAborted();
         var number = 1;
+        var isSql = sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal);
         foreach (var value in bind.Parameters)
-            sql = sql.Replace($"${number++}", Utf8(value.Bytes), StringComparison.Ordinal);
+            sql = sql.Replace(
+                $"${number++}",
+                isSql ? Quote.Text(Utf8(value.Bytes)) : Utf8(value.Bytes),
+                StringComparison.Ordinal
+            );
         _portals[Utf8(bind.Portal)] = sql;
         ServerMessages.WriteBindComplete(_connection);
         return true;

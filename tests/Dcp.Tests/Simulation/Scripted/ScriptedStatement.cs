@@ -100,16 +100,6 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
             {
                 Column = match.Groups[5].Success ? match.Groups[5].Value : "value",
             };
-        if (OwnSet().Match(text) is { Success: true } own)
-            return new(
-                text,
-                "set",
-                [
-                    own.Groups[4].Value == "ROLE" ? "role" : own.Groups[4].Value,
-                    own.Groups[3].Success ? own.Groups[3].Value : Literal(own, 1),
-                ]
-            );
-
         if (Set().Match(text) is { Success: true } set)
             return new(text, "set", [set.Groups[1].Value, set.Groups[2].Value]);
         if (State().IsMatch(text))
@@ -131,10 +121,6 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         RegexOptions.IgnoreCase
     )]
     private static partial Regex SetConfig();
-
-    /// <summary>A SET as the pooler writes it in front of a request.</summary>
-    [GeneratedRegex(@"^SET (?:""(?<4>[^""]+)"" TO|(?<4>ROLE)) (?:(?<1>E?)'(?<2>(?:[^']|'')*)'|(?<3>[^']+))$")]
-    private static partial Regex OwnSet();
 
     /// <summary>The pooler's query for a session's remaining state.</summary>
     [GeneratedRegex(@"^SELECT '[spltac]'")]

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Tests.Tidy;
 using Dcp.Workload.Connections;
@@ -68,6 +69,13 @@ public sealed partial class CockroachStatementsTests
             | StateEffects.Temporary
             | StateEffects.Locks
             | StateEffects.Cursors;
+        List<RestoreStep> restore = [];
+        SettingsRestore.Plan(
+            KnownNames.Bare,
+            ParameterValues.Empty.With("search_path", "a, b").With("role", "writer"),
+            ParameterValues.Empty.With("TimeZone", "Asia/Tokyo").With("role", "reader"),
+            restore
+        );
         string[] sent =
         [
             StateQuestion.Of(all, ["app.user"], isCockroach: true),
@@ -80,11 +88,7 @@ public sealed partial class CockroachStatementsTests
                     isStandby: false
                 )
                 .Split(';'),
-            .. Server
-                .Pools.ParameterValues.Empty.With("TimeZone", "Asia/Tokyo")
-                .With("role", "reader")
-                .ChangesFrom(Server.Pools.ParameterValues.Empty.With("search_path", "a, b"))
-                .Split(';', StringSplitOptions.RemoveEmptyEntries),
+            .. restore.Select(step => step.Sql ?? SettingsRestore.SetConfigSql),
         ];
         Repository.AssertNone(
             sent.Select(Normalize)

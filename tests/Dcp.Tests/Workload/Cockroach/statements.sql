@@ -38,9 +38,7 @@ RESET ROLE
 ----
 RESET "search_path"
 ----
-SELECT pg_catalog.set_config('TimeZone','Asia/Tokyo',false)
-----
-SELECT pg_catalog.set_config('role','reader',false)
+SELECT pg_catalog.set_config($1,$2,false)
 ----
 SELECT pg_catalog.set_config('TimeZone','Asia/Tokyo',true) AS dcp_restores_0123456789abcdef
 ----

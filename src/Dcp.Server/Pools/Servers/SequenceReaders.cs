@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The writes of a pool after which applications ask for currval or lastval in a later transaction, as PHP's
+/// lastInsertId() does. Only these keep their server for a moment. Until a client has asked, none does. Any thread; a
+/// lost update only changes a count by one.
+/// </summary>
+internal sealed class SequenceReaders
+{
+    /// <summary>A write keeps its server this many times without a read, before it counts as needing none.</summary>
+    private const int MaxCredit = 64;
+
+    /// <summary>The credit that a confirmed write loses if its client stays idle instead of reading.</summary>
+    private const int IdlePenalty = 8;
+    private const int MaxWrites = 1000;
+
+    private readonly ConcurrentDictionary<int, Write> _writes = new();
+
+    /// <summary>
+    /// A key for the kind of a write: the beginning of its text, which names the table and has no values yet. Never 0.
+    /// </summary>
+    internal static int KeyOf(ReadOnlySpan<byte> sql)
+    {
+        HashCode hash = new();
+        hash.AddBytes(sql.IndexOfAny("('=0123456789\0"u8) is >= 0 and var end ? sql[..end] : sql);
+        return hash.ToHashCode() | 1;
+    }
+
+    internal bool Expects(int key) =>
+        _writes.TryGetValue(key, out var write) ? write.Credit > 0 : _writes.Count < MaxWrites;
+
+    /// <summary>Notes a write. Returns the number of reads to wait for.</summary>
+    internal int Wrote(int key)
+    {
+        if (!Expects(key))
+            return 0;
+
+        var write = _writes.GetOrAdd(key, static _ => new Write());
+        write.Credit--;
+        return Math.Max(write.Reads, 1);
+    }
+
+    /// <summary>Notes that a write was followed by this many reads so far.</summary>
+    internal void Read(int key, int reads)
+    {
+        if (_writes.Count >= MaxWrites && !_writes.ContainsKey(key))
+            _writes.Clear();
+
+        var write = _writes.GetOrAdd(key, static _ => new Write());
+        (write.Credit, write.Reads) = (MaxCredit, Math.Max(write.Reads, reads));
+    }
+
+    /// <summary>Notes that a client kept its server in vain, after this many reads.</summary>
+    internal void Expired(int key, int reads)
+    {
+        if (!_writes.TryGetValue(key, out var write))
+            return;
+
+        if (reads > 0)
+            write.Reads = reads;
+        else
+            write.Credit -= write.Reads > 0 ? IdlePenalty : MaxCredit;
+    }
+
+    private sealed class Write
+    {
+        internal int Credit { get; set; } = MaxCredit;
+
+        /// <summary>The most reads that have followed the write; 0 if none has.</summary>
+        internal int Reads { get; set; }
+    }
+}

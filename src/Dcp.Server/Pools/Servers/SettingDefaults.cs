@@ -1,0 +1,67 @@
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The values to which RESET returns the settings of one server. For a setting that pg_settings does not list, only
+/// its default shows whether the session has set it. On the server's reactor.
+/// </summary>
+internal sealed class SettingDefaults(ServerConnection server)
+{
+    /// <summary>Returns the default without a lasting change, except that a custom name is defined afterwards.</summary>
+    internal const string Query = "SELECT pg_catalog.set_config($1,NULL,true)";
+
+    private Dictionary<string, string?>? _queried;
+
+    /// <summary>The defaults of the settings that the server reports.</summary>
+    internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
+
+    /// <summary>The default; null if the server does not tell, or has not been asked.</summary>
+    internal string? this[string name] =>
+        SettingNames.Is(name, SettingNames.SessionUser) ? server.WelcomeValue(name) ?? server.Pool.User.Name
+        : server.IsCockroach && SettingNames.Is(name, SettingNames.Role) ? SettingNames.NoRole
+        : Reported[name] ?? _queried?.GetValueOrDefault(name);
+
+    /// <summary>The server has not been asked for this default, and may tell.</summary>
+    internal bool IsMissing(string name) => _queried?.ContainsKey(name) != true && CanQuery(name);
+
+    /// <summary>Queries a default on a server that owes nothing and is in no transaction.</summary>
+    internal async Task LoadAsync(string name)
+    {
+        if (!CanQuery(name) || !server.IsUsable)
+            return;
+
+        var answer = await ServerQuery.AskAsync(server, Query, name);
+        if (answer.Error?.SqlState != SqlState.QueryCanceled)
+            (_queried ??= new(StringComparer.OrdinalIgnoreCase))[name] = answer.Value;
+    }
+
+    /// <summary>
+    /// Makes current_setting return a custom setting's default instead of an error, as in any session that has used
+    /// the name.
+    /// </summary>
+    internal async Task DefineAsync(string name)
+    {
+        if (IsMissing(name))
+            await LoadAsync(name);
+        else if (
+            server is { IsCockroach: true, IsUsable: true }
+            && SettingNames.IsCustom(name)
+            && server.Overrides[name] is null
+        )
+            await ServerQuery.RunAsync(server, $"RESET {Quote.Name(name)}");
+    }
+
+    /// <summary>A session that has not set the setting would have this value, as far as dcp can tell.</summary>
+    internal bool IsDefault(string name, string value) =>
+        this[name] is { } known ? value == known
+        : SettingNames.IsCustom(name) ? value.Length == 0
+        : SettingNames.Is(name, SettingNames.Role) && value == SettingNames.NoRole;
+
+    private bool CanQuery(string name) =>
+        !server.IsCockroach
+        && Reported[name] is null
+        && !SettingNames.Is(name, SettingNames.SessionUser)
+        && !server.Pool.Database.Effects.Names.NeedsPrivilege(name);
+}

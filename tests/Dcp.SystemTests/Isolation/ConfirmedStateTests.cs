@@ -1,0 +1,256 @@
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Versions;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>dcp records only what the database has confirmed, and restores only what the client has chosen.</summary>
+public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersions versions)
+{
+    private const string Tenant = "select current_setting('app.tenant')";
+
+    private const string Functions =
+        "admin: create function run(q text) returns void language plpgsql as $$begin execute q; end$$;"
+        + "create function set_tenant(t text) returns void language plpgsql as $$begin perform set_config('app.tenant', t, false); end$$;"
+        + "create function reset_tenant() returns void language plpgsql as $$begin reset app.tenant; end$$;"
+        + "create function reset_all() returns void language plpgsql as $$begin reset all; end$$";
+
+    public static MatrixTheoryData<string, string, string> Clearings =>
+        new(
+            ["", "nobody"],
+            ["-c work_mem=5MB", "-c app.tenant=acme"],
+            [
+                "set app.tenant = ''|select set_config('app.tenant', '', false)|select set_tenant('')|select run('set app.tenant = ''''')",
+                "reset app.tenant|select set_config('app.tenant', null, false) is null|select reset_tenant()|select reset_all()|reset all",
+                "begin; set app.tenant = ''; reset work_mem; commit|set app.tenant = ''; select 1 / 0|set app.tenant = 'nobody'",
+            ]
+        );
+
+    public static TheoryData<int> Newest => PostgresVersions.ForLongTests;
+
+    [Theory]
+    [MemberData(nameof(Clearings))]
+    public Task An_empty_value_is_a_value_and_only_a_reset_is_none(string usual, string options, string statements) =>
+        RunAsync(
+            $"""
+            {Functions}
+            admin: {(usual.Length == 0 ? "select" : $"alter database $db set app.tenant = '{usual}'")}
+            a logs in with {options}
+            b: set app.tenant = 'b'; reset app.tenant
+            {string.Join(
+                '\n',
+                statements.Split('|').Select(sql => $"a: set app.tenant = 'a'\na: {sql}\nb: {Tenant}\na: {Tenant}")
+            )}
+            """
+        );
+
+    [Theory]
+    [InlineData("set app.tenant = ''")]
+    [InlineData("reset app.tenant")]
+    [InlineData("begin; set local app.tenant = 'a'; commit")]
+    [InlineData("begin; set app.tenant = 'a'; rollback")]
+    public Task A_custom_setting_stays_defined_on_every_server(string sql) =>
+        RunAsync(
+            $"a: {sql}\nb: begin\nc: begin\nb: commit\nb: begin\nc: commit\na: {Tenant}\nb: commit\nc: begin\na: {Tenant}",
+            poolSize: 2
+        );
+
+    [Fact]
+    public Task No_role_is_a_choice_if_the_login_has_a_default_role() =>
+        RunAsync(
+            $"""
+            admin: create role $db; grant $db to {Users.Trust}; alter role {Users.Trust} in database $db set role = $db
+            a: set role none
+            b: select current_user
+            a: select current_user
+            a: reset role
+            a: select current_user
+            """
+        );
+
+    [Theory]
+    [InlineData("set app.tenant = 'b' » call undo()")]
+    [InlineData("set app.tenant = 'b' » do $$begin rollback; end$$")]
+    [InlineData("select 1 / 0 » set app.tenant = 'b'")]
+    [InlineData("set timezone = 'Asia/Tokyo' » call undo()")]
+    public Task A_change_that_was_undone_or_skipped_is_not_recorded(string batch) =>
+        RunAsync(
+            $"""
+            admin: create procedure undo() language plpgsql as $$begin rollback; end$$
+            a: set app.tenant = 'a'; set timezone = 'Europe/Paris'
+            a: {batch}
+            b: set app.tenant = 'b'
+            b: set timezone = 'Asia/Tokyo'
+            b: {Tenant}, current_setting('timezone')
+            a: {Tenant}, current_setting('timezone')
+            """
+        );
+
+    [Fact]
+    public Task A_local_setting_ends_with_its_failed_transaction() =>
+        Scenario.AssertLikeDirectAsync(
+            postgres.Server,
+            """
+            a logs in with -c application_name=a
+            b logs in with -c application_name=b
+            b: select 1
+            a: begin; set local timezone = 'Asia/Tokyo'
+            a: select 1 / 0
+            a: rollback
+            b: select 1
+            a: show timezone
+            """,
+            keys: "retry_transactions=3"
+        );
+
+    [Theory]
+    [InlineData("set search_path = archive; reset search_path")]
+    [InlineData("reset all")]
+    [InlineData("reset app.tenant")]
+    public Task A_reset_in_a_function_returns_to_the_startup_values(string body) =>
+        RunAsync(
+            $"""
+            admin: create function public.visit() returns void language plpgsql as $$begin {body}; end$$
+            a logs in with -c search_path=tenant1 -c app.tenant=acme -c timezone=Asia/Tokyo
+            a: begin
+            a: select public.visit()
+            a: {Tenant}, current_setting('search_path')
+            a: commit
+            a: select public.visit()
+            a: {Tenant}, current_setting('search_path')
+            """
+        );
+
+    [Theory]
+    [InlineData("SELECT pg_advisory_unlock_all()")]
+    [InlineData("DEALLOCATE ALL")]
+    [InlineData("RESET ALL")]
+    [InlineData("discard all")]
+    [InlineData("")]
+    public Task A_reset_query_adds_to_the_isolation(string query) =>
+        Scenario.AssertLikeDirectAsync(
+            postgres.Server,
+            $"""
+            admin: create role $db; grant $db to {Users.Trust}
+            a: set app.tenant = 'acme'; set search_path = acme; set role $db; prepare mine as select 1
+            b: select coalesce(current_setting('app.tenant', true), ''), current_setting('search_path'), current_user
+            a: execute mine
+            a: {Tenant}, current_setting('search_path'), current_user
+            a: create temp table scratch()
+            a disconnects
+            b: select to_regclass('scratch'), current_user
+            """,
+            settings: [("server_reset_query", query), ("server_reset_query_always", 1)]
+        );
+
+    [Fact]
+    public async Task A_write_freeze_begins_and_ends_with_a_reload_of_the_database()
+    {
+        // The setting is visible to new sessions only after the postmaster has signalled all others.
+        const string reload = "select pg_reload_conf(), pg_sleep(0.1)";
+        await using var server = await PostgresServer.StartAsync();
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
+        using var admin = await RawClient.LogInAsync(
+            server.Port,
+            "app",
+            Users.Admin,
+            new KeyValuePair<string, string>("default_transaction_read_only", "off")
+        );
+        using var old = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        using var exempt = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        await old.AskAsync("create table notes(n int)");
+        await exempt.AskAsync("set default_transaction_read_only = off");
+        foreach (var freeze in (string[])["on", "off"])
+        {
+            await admin.AskAsync($"alter system set default_transaction_read_only = {freeze}");
+            do await admin.AskAsync(reload);
+            while ((await old.AskAsync("show default_transaction_read_only"))[0] != freeze);
+
+            using var fresh = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+            foreach (var client in (RawClient[])[exempt, old, fresh, exempt, old])
+            {
+                var expected = client == exempt ? "off" : freeze;
+                Assert.Equal(expected == "on" ? 1 : 0, (await client.AskAsync("insert into notes values (1)")).Count);
+                Assert.Equal(expected, client.Parameters["default_transaction_read_only"]);
+            }
+        }
+    }
+
+    [Fact]
+    public Task A_new_client_gets_the_defaults_of_a_new_session() =>
+        RunAsync(
+            $"""
+            a: create table notes(n int)
+            a disconnects
+            admin: alter database $db set default_transaction_read_only = on
+            admin: do $$begin perform pg_terminate_backend(pid, 10000) from pg_stat_activity where datname = '$db' and usename = '{Users.Trust}'; end$$
+            b: insert into notes values (1)
+            """
+        );
+
+    [Theory]
+    [MemberData(nameof(Newest))]
+    public async Task The_settings_of_a_login_trigger_survive_a_reset(int version)
+    {
+        Assert.SkipWhen(version < 17, "login triggers came with PostgreSQL 17");
+        await Scenario.AssertLikeDirectAsync(
+            await versions.GetAsync(version),
+            $"""
+            {Functions}
+            admin: create function at_login() returns event_trigger language plpgsql as $$begin perform set_config('app.tenant', session_user, false); set statement_timeout = '7s'; end$$
+            admin: create event trigger at_login on login execute function at_login()
+            a: select run('select 1')
+            a disconnects
+            b: select run('set app.tenant = ''b''')
+            c: {Tenant}, current_setting('statement_timeout')
+            b: {Tenant}, current_setting('statement_timeout')
+            """
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Newest))]
+    public async Task Restoring_and_resetting_add_no_values_to_the_statement_statistics(int version)
+    {
+        var server = await versions.GetAsync(version);
+        var database = $"statistics_{Guid.NewGuid():N}";
+        await server.CreateDatabaseAsync(database);
+        using var admin = await RawClient.LogInAsync(server.Port, database, Users.Admin);
+        await admin.AskAsync($"create extension pg_stat_statements; {Functions["admin: ".Length..]}");
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+        var texts =
+            $"select query from pg_stat_statements join pg_database d on d.oid = dbid where datname = '{database}' and userid <> 10 order by 1";
+        List<string> before = [];
+        for (var i = 0; i < 20; i++)
+        {
+            before = i == 10 ? await admin.AskAsync(texts) : before;
+            using var client = await RawClient.LogInAsync(
+                pooler.Port,
+                database,
+                Users.Trust,
+                new KeyValuePair<string, string>("application_name", $"secret{i}")
+            );
+            await client.AskAsync(
+                Request.Of(
+                    "bound",
+                    1,
+                    Wire.Say.Parse("", "select set_config('app.key', $1, false)"),
+                    Wire.Say.Bind("", $"secret{i}"),
+                    Wire.Say.Execute,
+                    Wire.Say.Sync
+                )
+            );
+            await other.AskAsync("select run('select 1')");
+            Assert.Equal([$"secret{i}"], await client.AskAsync("show app.key"));
+        }
+
+        var after = await admin.AskAsync(texts);
+        Assert.DoesNotContain(after, text => text.Contains("secret", StringComparison.Ordinal));
+        Assert.DoesNotContain(after.Except(before), text =>
+            text.Contains("set", StringComparison.OrdinalIgnoreCase) && text.Length < 200
+        );
+    }
+
+    private Task RunAsync(string script, int poolSize = 1) =>
+        Scenario.AssertLikeDirectAsync(postgres.Server, script, poolSize);
+}

@@ -1,0 +1,113 @@
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Wire;
+using Dcp.Wire;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>
+/// Runs a script of several clients directly and through dcp, each in a new database, and compares all answers. A line
+/// is <c>NAME: SQL</c>, <c>NAME logs in with OPTIONS</c> or <c>NAME disconnects</c>. A client logs in with its first
+/// line. <c>root</c> is a superuser, and <c>admin</c> one that bypasses dcp. <c>$db</c> is the database's name, which also keeps roles apart.
+/// Statements that are joined by <c>»</c> form one batch of the extended protocol.
+/// </summary>
+internal sealed class Scenario(PostgresServer server, int port, string database) : IDisposable
+{
+    private readonly Dictionary<string, RawClient> _clients = [];
+
+    /// <param name="keys">Further keys of the database entry.</param>
+    public static async Task AssertLikeDirectAsync(
+        PostgresServer server,
+        string script,
+        int poolSize = 1,
+        string keys = "",
+        params (string, object)[] settings
+    )
+    {
+        var config = PoolerConfig.For(server, [("default_pool_size", poolSize), .. settings]);
+        config.Settings.Remove("ignore_startup_parameters");
+        config.Databases["*"] += $" {keys}";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        var direct = await RunAsync(server, server.Port, script);
+        Assert.Equal(direct, await RunAsync(server, pooler.Port, script));
+    }
+
+    public void Dispose()
+    {
+        foreach (var client in _clients.Values)
+            client.Dispose();
+    }
+
+    private static async Task<string> RunAsync(PostgresServer server, int port, string script)
+    {
+        var database = $"scenario_{Guid.NewGuid():N}";
+        await server.CreateDatabaseAsync(database);
+        using Scenario scenario = new(server, port, database);
+        List<string> transcript = [];
+        foreach (var line in script.Split('\n'))
+            transcript.Add(
+                $"{line} => {await scenario.RunAsync(line.Replace("$db", database, StringComparison.Ordinal))}"
+            );
+
+        return string.Join('\n', transcript).Replace(database, "$db", StringComparison.Ordinal);
+    }
+
+    private static Request RequestOf(string sql) =>
+        sql.Contains('»', StringComparison.Ordinal)
+            ? Request.Of(sql, 1, [.. sql.Split('»', StringSplitOptions.RemoveEmptyEntries).SelectMany(Batch), Say.Sync])
+            : Request.Query(sql);
+
+    /// <summary>A COPY gets one bad row, behind the Sync that libpq always sends.</summary>
+    private static IEnumerable<Action<System.Buffers.IBufferWriter<byte>>> Batch(string sql) =>
+        sql.EndsWith("from stdin", StringComparison.Ordinal)
+            ?
+            [
+                Say.Parse("", sql),
+                Say.Bind(""),
+                Say.Execute,
+                Say.Sync,
+                Say.CopyData("x\n"),
+                FrontendMessages.WriteCopyDone,
+            ]
+            : [Say.Parse("", sql), Say.Bind(""), Say.Execute];
+
+    private async Task<string> RunAsync(string line)
+    {
+        var name = line[..line.IndexOfAny([' ', ':'])];
+        var rest = line[name.Length..];
+        if (rest == " disconnects")
+        {
+            await _clients[name].LeaveAsync();
+            return $"{_clients.Remove(name)}";
+        }
+
+        if (!_clients.TryGetValue(name, out var client))
+        {
+            var options = rest.StartsWith(':') ? "" : rest[" logs in with ".Length..];
+            var (to, user) =
+                name == "admin" ? (server.Port, Users.Admin) : (port, name == "root" ? Users.Admin : Users.Trust);
+            try
+            {
+                _clients[name] = client = await RawClient.LogInAsync(
+                    to,
+                    database,
+                    user,
+                    new KeyValuePair<string, string>("options", options)
+                );
+            }
+            catch (Xunit.Sdk.TrueException) when (!rest.StartsWith(':'))
+            {
+                return "refused";
+            }
+
+            if (!rest.StartsWith(':'))
+                return "accepted";
+        }
+
+        var answer = await client.AskAsync(RequestOf(rest[2..]));
+        Assert.True(
+            name != "admin" || !answer.Exists(text => text.StartsWith("error", StringComparison.Ordinal)),
+            string.Join(", ", answer)
+        );
+        return $"{string.Join(", ", answer)} ({client.Parameters["TimeZone"]}, {client.Parameters["default_transaction_read_only"]})";
+    }
+}
