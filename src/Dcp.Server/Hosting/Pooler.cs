@@ -126,6 +126,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         [
             ("statistics", _console.Care),
             ("pools", pools.Care),
+            ("pinned clients", new PinnedOverflow(Host).Care),
             ("diagnoses", Diagnoses.Care),
             ("databases to be dropped", wanted.Care),
             ("frontends", Frontends.Care),
