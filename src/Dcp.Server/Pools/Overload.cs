@@ -7,9 +7,10 @@ namespace Dcp.Server.Pools;
 internal sealed class Overload(WaitingLine waiting, PoolTime time)
 {
     private readonly WastedWork _waste = new(time);
+    private readonly ClientTimeout _timeout = new();
 
-    /// <summary>The last time at which a client has timed out during an overload.</summary>
-    private long _timedOutAt;
+    /// <summary>Exists during an overload, whichever order the queue has.</summary>
+    private OrderComparison? _comparison;
 
     /// <summary>The queue may change its order (load_shedding).</summary>
     internal bool MayShed { get; set; }
@@ -26,17 +27,17 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
     {
         if (server.LentAt is not { } lentAt)
             return;
-        _waste.AddSuccess(Math.Max(0, now - lentAt));
+        var duration = Math.Max(0, now - lentAt);
+        _waste.AddSuccess(duration);
+        _comparison?.AddServed(duration, isSuccess: true);
         Evaluate(servers, now);
     }
 
     /// <summary>Notes that a client has given up a request that was still in the queue.</summary>
     internal void OnLeftQueue(Waiter client, long now)
     {
-        GivenUp = new GivenUp(GivenUp.Count + 1, GivenUp.Waited + now - client.Since, client.Application);
-        // A client that gives up much earlier has other reasons.
-        if (waiting.Order is { Timeout: var timeout } && now - client.Since >= timeout - (timeout / 4))
-            _timedOutAt = now;
+        CountGivenUp(client, now);
+        _comparison?.AddUnserved();
     }
 
     /// <summary>
@@ -45,7 +46,7 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
     /// </summary>
     internal void OnRefused(Waiter client, int servers, long now)
     {
-        OnLeftQueue(client, now);
+        CountGivenUp(client, now);
         _waste.AddAbandoned(now - client.Since, duration: 0);
         Evaluate(servers, now);
     }
@@ -58,10 +59,13 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
         server.LentAt = null;
         var (waited, duration) = (lentAt - client.Since, Math.Max(0, now - lentAt));
         if (waited > duration)
-            OnLeftQueue(client, now);
+            CountGivenUp(client, now);
         if (waiting.Count == 0)
             return;
         _waste.AddAbandoned(waited, duration);
+        // The short time of a transaction that was served too late says nothing about its duration.
+        if (waited <= duration)
+            _comparison?.AddServed(duration, isSuccess: false);
         Evaluate(servers, now);
     }
 
@@ -74,32 +78,47 @@ internal sealed class Overload(WaitingLine waiting, PoolTime time)
         order?.Add(client);
     }
 
-    /// <summary>Returns to first come, first served if the overload is over. Called a few times a second.</summary>
+    /// <summary>Ends an overload that is over, or chooses its better order. Called a few times a second.</summary>
     internal void Care(long now)
     {
-        if (waiting.Order is not { } order || (MayShed && now - _timedOutAt < 2 * order.Timeout))
-            return;
-        foreach (var client in waiting.All)
-            order.Remove(client);
-        waiting.Order = null;
+        if (MayShed && _timeout.IsReached(now))
+            _comparison?.Update(period: _timeout.Value, waiting.Count, now);
+        else
+            _comparison = null;
+        ApplyOrder(now);
+    }
+
+    private void CountGivenUp(Waiter client, long now)
+    {
+        GivenUp = new GivenUp(GivenUp.Count + 1, GivenUp.Waited + now - client.Since, client.Application);
+        if (_comparison is not null)
+            _timeout.OnGaveUp(now - client.Since, now);
     }
 
     private void Evaluate(int servers, long now)
     {
-        if (_waste.Evaluate(servers, now) is { } timeout && MayShed)
-            Shed(timeout, now);
+        if (_waste.Evaluate(servers, now) is not { } timeout || !MayShed)
+            return;
+        _timeout.Set(timeout, now);
+        _comparison ??= new OrderComparison(waiting.Count, now);
+        ApplyOrder(now);
     }
 
-    private void Shed(long timeout, long now)
+    private void ApplyOrder(long now)
     {
-        if (waiting.Order is null)
+        var sheds = _comparison is { PrefersArrivalOrder: false };
+        if (sheds && waiting.Order is null)
         {
-            waiting.Order = new OverloadOrder(time, now);
+            waiting.Order = new OverloadOrder(_timeout, _waste, time, now);
             foreach (var client in waiting.All.OrderBy(client => client.Number))
                 waiting.Order.Add(client);
         }
-
-        (waiting.Order.Timeout, _timedOutAt) = (timeout, now);
+        else if (!sheds && waiting.Order is { } order)
+        {
+            foreach (var client in waiting.All)
+                order.Remove(client);
+            waiting.Order = null;
+        }
     }
 }
 

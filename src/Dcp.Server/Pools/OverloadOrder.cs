@@ -15,7 +15,7 @@ namespace Dcp.Server.Pools;
 /// fixed number of busy clients would keep some of them waiting until they give up, forever.</item>
 /// </list>
 /// </remarks>
-internal sealed class OverloadOrder(PoolTime time, long since)
+internal sealed class OverloadOrder(ClientTimeout estimate, WastedWork waste, PoolTime time, long since)
 {
     /// <summary>Limit of places that are searched for a client on the server's own reactor.</summary>
     private const int MostSearched = 16;
@@ -32,8 +32,8 @@ internal sealed class OverloadOrder(PoolTime time, long since)
     /// <summary>The average time between two turns; 0 until it is measured.</summary>
     private long _interval;
 
-    /// <summary>The time after which the clients give up whose work was wasted, in ticks of the clock.</summary>
-    internal long Timeout { get; set; }
+    /// <summary>The time that a transaction may need: at least twice the average.</summary>
+    private long _duration;
 
     /// <summary>Adds a client behind the others of its application, or in front of them.</summary>
     internal void Add(Waiter client, bool isFirst = false)
@@ -67,16 +67,17 @@ internal sealed class OverloadOrder(PoolTime time, long since)
     internal Waiter Choose(WaitingLine waiting, int home, int servers, long now)
     {
         Measure(servers, now);
+        var timeout = estimate.Value;
         var oldest = waiting.First(ServerKind.Shared)!;
-        if (oldest.IsEndingLogin || now - oldest.Since > Timeout + (Timeout / 16))
+        if (oldest.IsEndingLogin || now - oldest.Since > estimate.PatientAfter)
             return oldest;
 
-        // A client needs time for its transaction too. This leaves room for one of twice the average length.
-        var longestWait = Timeout - (Timeout / 10) - (2 * servers * _interval);
-        var isShort = _interval > 0 && waiting.Count * _interval < Timeout && longestWait > Timeout / 4;
+        // A client needs time for its transaction too.
+        var longestWait = timeout - (timeout / 10) - _duration;
+        var isShort = _interval > 0 && waiting.Count * _interval < timeout && longestWait > timeout / 4;
         while ((_rotation.First ?? _background.First) is { } line)
         {
-            var place = isShort ? OldestSince(line, now - longestWait) : NewestSince(line, now - (Timeout / 2));
+            var place = isShort ? OldestSince(line, now - longestWait) : NewestSince(line, now - (timeout / 2));
             if (place is null)
                 continue;
             RotationOf(line).Remove(line);
@@ -131,6 +132,7 @@ internal sealed class OverloadOrder(PoolTime time, long since)
         if (++_turns < servers || now - _measuredAt < _period)
             return;
         _interval = Math.Max(1, (now - _measuredAt) / _turns);
+        _duration = Math.Max(2 * servers * _interval, waste.MaxUsualDuration ?? 0);
         (_measuredAt, _turns) = (now, 0);
         foreach (var (name, line) in _lines)
         {

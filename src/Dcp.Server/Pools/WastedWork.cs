@@ -32,6 +32,27 @@ internal sealed class WastedWork(PoolTime time)
     private long _windowStart;
     private int _ended;
 
+    /// <summary>The number of the window's transactions that were given up after an unusually long time.</summary>
+    private int _stuck;
+
+    /// <summary>
+    /// The time in which nearly all successful transactions finish; null if none has succeeded lately.
+    /// </summary>
+    internal long? MaxUsualDuration
+    {
+        get
+        {
+            var (all, longer) = (_durations.Sum(), 0f);
+            for (var i = _durations.Length - 1; i >= 0 && all >= 1; i--)
+            {
+                if ((longer += _durations[i]) * UsualShare >= all)
+                    return 2L << i;
+            }
+
+            return null;
+        }
+    }
+
     /// <summary>Counts a transaction that its client has waited for.</summary>
     internal void AddSuccess(long duration) => _durations[BitOperations.Log2((ulong)duration)]++;
 
@@ -40,7 +61,9 @@ internal sealed class WastedWork(PoolTime time)
     /// <param name="duration">The time on the server.</param>
     internal void AddAbandoned(long waited, long duration)
     {
-        if (waited > duration && IsUsual(duration))
+        if (duration > MaxUsualDuration)
+            _stuck++;
+        else if (waited > duration)
             _timeouts.Add(waited + duration);
     }
 
@@ -54,7 +77,7 @@ internal sealed class WastedWork(PoolTime time)
             _windowStart = now;
         if (now - _windowStart < _minWindow)
             return null;
-        var isOverload = _timeouts.Count > servers && _timeouts.Count * WastedShare >= _ended;
+        var isOverload = _timeouts.Count > Math.Max(servers, _stuck) && _timeouts.Count * WastedShare >= _ended;
         return isOverload || _ended > servers * WastedShare ? EndWindow(isOverload) : null;
     }
 
@@ -63,22 +86,9 @@ internal sealed class WastedWork(PoolTime time)
         _timeouts.Sort();
         long? median = isOverload ? _timeouts[_timeouts.Count / 2] : null;
         _timeouts.Clear();
-        _ended = 0;
+        _ended = _stuck = 0;
         foreach (ref var count in _durations.AsSpan())
             count /= 2;
         return median;
-    }
-
-    /// <summary>Any duration is usual if nothing has succeeded lately, because there is nothing to lose then.</summary>
-    private bool IsUsual(long duration)
-    {
-        var (all, asLong) = (0f, 0f);
-        for (var i = 0; i < _durations.Length; i++)
-        {
-            all += _durations[i];
-            asLong += i >= BitOperations.Log2((ulong)duration) ? _durations[i] : 0;
-        }
-
-        return all < 1 || asLong * UsualShare >= all;
     }
 }

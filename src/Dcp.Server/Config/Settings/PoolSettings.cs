@@ -171,7 +171,7 @@ internal static class PoolSettings
             "How long a client waits before the reserve pool is used; 0 disables it."
         ),
         new CountSetting(
-            "max_abandoned_connections = 32",
+            "max_abandoned_connections = 64",
             s => s.MaxAbandonedConnections,
             (s, v) => s with { MaxAbandonedConnections = v },
             "Extra server connections per pool, outside all other limits, that may finish the statements of "

@@ -43,19 +43,53 @@ public sealed class SheddingTests
 
     /// <summary>Served in order, a stuck request holds its server only for the rest of its timeout.</summary>
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Requests_that_are_stuck_behind_a_lock_start_no_shedding(double cancelling)
+    [InlineData(12, 0, 2)]
+    [InlineData(12, 1, 2)]
+    [InlineData(30, 0.5, 10)]
+    public async Task Requests_that_are_stuck_behind_a_lock_start_no_shedding(
+        int perSecond,
+        double cancelling,
+        int maxPercentFailed
+    )
     {
         await using var world = OrderTests.Start();
         var fast = new Jobs(world, 1) { Statements = ["sleep 2"] }.Arrive(20, 13);
         world.AdvanceSeconds(1);
-        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], Cancelling = cancelling }.Arrive(12, 12);
+        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], Cancelling = cancelling }.Arrive(perSecond, 12);
         world.AdvanceSeconds(15);
 
         Assert.Equal(0, stuck.UsefulSince());
-        Assert.InRange(fast.FailedSince(), 0, fast.Started / 50);
+        Assert.InRange(fast.FailedSince(), 0, fast.Started * maxPercentFailed / 100);
         OrderTests.End(world, fast, stuck);
+    }
+
+    [Fact]
+    public async Task Fast_requests_keep_succeeding_when_a_few_slow_ones_overload_the_pool()
+    {
+        await using var world = OrderTests.Start();
+        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.Arrive(100, 10);
+        var slow = new Jobs(world, 2) { Statements = ["sleep 300"] }.Arrive(25, 10);
+        var began = slow.Now;
+        world.AdvanceSeconds(13);
+
+        Assert.InRange(fast.FailedSince(began + 5), 0, 5 * 100 * 0.05);
+        OrderTests.End(world, fast, slow);
+    }
+
+    [Fact]
+    public async Task Shedding_resumes_when_the_fast_requests_have_stopped()
+    {
+        await using var world = OrderTests.Start();
+        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.Arrive(100, 6);
+        var slow = new Jobs(world, 2) { Statements = ["sleep 200"] }.Arrive(40, 15);
+        var began = slow.Now;
+        world.AdvanceSeconds(5);
+        Assert.False(IsShedding(world));
+
+        world.AdvanceSeconds(10);
+        Assert.InRange(slow.UsefulSince(began + 10), 0.9 * 5 * 20, (5 * 20) + 4);
+        world.AdvanceSeconds(3);
+        OrderTests.End(world, fast, slow);
     }
 
     [Fact]
@@ -98,6 +132,24 @@ public sealed class SheddingTests
         world.AdvanceSeconds(14);
 
         Assert.Equal(0, patient.FailedSince());
+        OrderTests.End(world, patient, hasty);
+    }
+
+    [Fact]
+    public async Task Clients_with_a_longer_timeout_recover_from_a_stall_during_an_overload()
+    {
+        await using var world = OrderTests.Start();
+        var patient = new Jobs(world, 1) { Patience = [1.6] }.Arrive(60, 16);
+        var hasty = new Jobs(world, 2).Arrive(120, 16);
+        var began = hasty.Now;
+        world.AdvanceSeconds(3);
+        world.Database.Stall(true);
+        world.AdvanceSeconds(1);
+        world.Database.Stall(false);
+        world.AdvanceSeconds(16);
+
+        Assert.NotEqual(0, patient.FailedSince());
+        Assert.Equal(0, patient.FailedSince(began + 12));
         OrderTests.End(world, patient, hasty);
     }
 
