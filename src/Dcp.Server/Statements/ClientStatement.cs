@@ -26,7 +26,7 @@ internal sealed class ClientStatement(
     /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
     internal int Length { get; } = statement.Body.Length;
 
-    /// <summary>The <see cref="StatementTable.Now"/> before which a server's copy is too old.</summary>
+    /// <summary>The <see cref="LogicalClock"/> before which a server's copy is too old.</summary>
     internal long PreparedAt { get; set; }
 
     internal ParseDependencies Dependencies { get; set; }

@@ -1,3 +1,5 @@
+using Dcp.Server.Sql;
+
 namespace Dcp.Server.Statements;
 
 /// <summary>A server's copy of a statement. Its meaning was fixed when the server parsed it.</summary>
@@ -5,7 +7,7 @@ internal sealed class ServerStatement(Statement statement, long parsedAt, long e
 {
     internal Statement Statement => statement;
 
-    /// <summary>The <see cref="StatementTable.Now"/> of its Parse.</summary>
+    /// <summary>The <see cref="LogicalClock"/> of its Parse.</summary>
     internal long ParsedAt => parsedAt;
 
     /// <summary>The <see cref="ResultShape"/> that the server has described.</summary>

@@ -14,7 +14,6 @@ internal sealed class StatementTable
     private readonly Dictionary<int, Slot> _slots = [];
     private long _last;
     private long _schema;
-    private long _now;
     private int _count;
     private int _sweepAt = FirstSweep;
 
@@ -27,12 +26,6 @@ internal sealed class StatementTable
                 return _count;
         }
     }
-
-    /// <summary>A logical clock that orders the Parse messages of all clients and servers.</summary>
-    internal long Now => Volatile.Read(ref _now);
-
-    /// <summary>Returns a time that is later than that of any Parse so far.</summary>
-    internal long Tick() => Interlocked.Increment(ref _now);
 
     /// <summary>A statement that <see cref="Intern"/> gives to no other client.</summary>
     internal Statement CreatePrivate(ReadOnlySpan<byte> body) => new(NextNumber(), null, 0, body) { IsPrivate = true };

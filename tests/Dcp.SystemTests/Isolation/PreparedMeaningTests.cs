@@ -10,7 +10,8 @@ namespace Dcp.SystemTests.Isolation;
 /// <remarks>
 /// Each line of a script is a request of client a, b or c, or of x, which bypasses the pooler. A request is a query, or
 /// a batch of steps with | between them: "parse NAME SQL", "describe NAME", "run NAME VALUES", or SQL for the unnamed
-/// statement. The line "move" removes the server's statements, as if the clients got another one.
+/// statement. Requests with » between them are sent together. The line "move" removes the server's statements, as if
+/// the clients got another one.
 /// </remarks>
 public sealed class PreparedMeaningTests(PostgresFixture postgres, TwoServers servers) : IClassFixture<TwoServers>
 {
@@ -157,6 +158,32 @@ public sealed class PreparedMeaningTests(PostgresFixture postgres, TwoServers se
             b: run s
             a: run s
             """,
+        ["a time zone in the same pipeline"] = $"""
+            a: parse s {Midnight}
+            a: set timezone to 'Asia/Tokyo' » run s
+            b: parse s {Midnight}
+            move
+            b: set timezone to 'Asia/Tokyo' » run s » {Midnight}
+            c: parse s {Midnight}
+            move
+            c: set timezone to 'Europe/Paris' » run s » {Midnight}
+            """,
+        ["a name of both SQL and the protocol"] = """
+            a: prepare s as select 1
+            a: parse s select 2 | run s
+            a: execute s
+            b: parse s select 3
+            b: prepare s as select 4
+            b: run s
+            c: select 5
+            a: execute s
+            """,
+        ["the unnamed statement in a failed transaction"] = """
+            a: begin; select 1 / 0
+            a: parse  select 1
+            a: run  | select 2
+            a: rollback
+            """,
         ["an error under the earlier time zone"] = $"""
             a: parse s {Midnight} from basket
             a: set timezone to 'Asia/Tokyo'
@@ -231,6 +258,7 @@ public sealed class PreparedMeaningTests(PostgresFixture postgres, TwoServers se
 
     [Theory]
     [InlineData("timezone", "Asia/Tokyo", Midnight)]
+    [InlineData("timezone_abbreviations", "Australia", "select extract(epoch from timestamptz '2024-03-01 00:00 EST')")]
     [InlineData("datestyle", "dmy", "select extract(month from date '5/6/2024')")]
     [InlineData("intervalstyle", "sql_standard", "select extract(epoch from interval '-1 2:00')")]
     [InlineData("standard_conforming_strings", "off", @"select length('a\tb')")]
@@ -263,6 +291,7 @@ public sealed class PreparedMeaningTests(PostgresFixture postgres, TwoServers se
     [InlineData("select 1 / 0; deallocate all")]
     [InlineData("do $$ begin deallocate all; end $$")]
     [InlineData("do $$ begin execute 'deallocate all'; raise 'failed'; end $$")]
+    [InlineData("do $$ begin execute lower('DEALLOCATE ALL'); end $$")]
     [InlineData("select forget()")]
     [InlineData("select forget() | select 1 / 0")]
     public Task A_deallocation_without_a_command_tag_spares_other_clients(string sql) =>
@@ -320,7 +349,9 @@ public sealed class PreparedMeaningTests(PostgresFixture postgres, TwoServers se
         foreach (var line in script.Split('\n'))
         {
             var answer = await (
-                line == "move" ? other.AskAsync("deallocate all") : clients[line[0]].AskAsync(RequestOf(line[3..]))
+                line == "move"
+                    ? other.AskAsync("deallocate all")
+                    : clients[line[0]].AskAsync(Request.Pipeline(line[3..].Split(" » ").Select(RequestOf)))
             );
             answers.Add($"{line} -> {string.Join(", ", answer)}");
         }

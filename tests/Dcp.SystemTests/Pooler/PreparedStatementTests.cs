@@ -119,6 +119,33 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         }
     }
 
+    [Fact]
+    public async Task Npgsql_prepares_in_a_transaction_after_a_migration_that_bypassed_the_pooler()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
+        );
+        await using var migration = await postgres.ConnectAsync(database, Users.Admin);
+        await migration.ExecuteAsync("create table t as select 42 price; grant select on t to public");
+        await using var early = await pooler.ConnectAsync(database);
+        await using NpgsqlCommand old = new("select * from t", early);
+        await old.PrepareAsync(TestContext.Current.CancellationToken);
+        await migration.ExecuteAsync("alter table t drop price, add note text default 'new'");
+
+        await using var late = await pooler.ConnectAsync(database);
+        await late.ExecuteAsync("begin");
+        await using NpgsqlCommand fresh = new("select * from t", late);
+        await fresh.PrepareAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("new", await fresh.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+        await late.ExecuteAsync("commit");
+
+        var failure = await Assert.ThrowsAsync<PostgresException>(() =>
+            old.ExecuteScalarAsync(TestContext.Current.CancellationToken)
+        );
+        Assert.Equal(PostgresErrorCodes.FeatureNotSupported, failure.SqlState);
+    }
+
     private const string Psycopg = """
         import psycopg, random, sys, threading
         failures = []

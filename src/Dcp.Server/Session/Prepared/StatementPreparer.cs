@@ -115,7 +115,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
         if (named.RecheckedIn == session.Lease.Answers)
             return false;
-        (named.RecheckedIn, named.PreparedAt) = (session.Lease.Answers, session.Host.Statements.Tick());
+        (named.RecheckedIn, named.PreparedAt) = (session.Lease.Answers, LogicalClock.Next());
         return true;
     }
 
@@ -177,6 +177,6 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
                 Named = named,
             }
         );
-        return server.Statements.Add(statement, session.Host.Statements.Now);
+        return server.Statements.Add(statement, LogicalClock.Next());
     }
 }

@@ -25,7 +25,7 @@ internal sealed class StatementScope(ClientSession session)
     /// <summary>Unknown settings hold until the end of the transaction.</summary>
     private bool _isUnknown;
 
-    /// <summary>The <see cref="StatementTable.Now"/> of the client's first temporary object; 0 before it.</summary>
+    /// <summary>The <see cref="LogicalClock"/> of the client's first temporary object; 0 before it.</summary>
     private long _temporarySince;
 
     private StatementTable Table => session.Host.Statements;
@@ -61,7 +61,7 @@ internal sealed class StatementScope(ClientSession session)
             ParsedWith = settings,
             RunsWith = settings,
             // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.
-            PreparedAt = session.FollowedState is null ? 0 : Table.Tick(),
+            PreparedAt = session.FollowedState is null ? 0 : LogicalClock.Next(),
         };
     }
 
@@ -160,7 +160,7 @@ internal sealed class StatementScope(ClientSession session)
     private void NoteTemporary()
     {
         if (_temporarySince == 0)
-            _temporarySince = Table.Tick();
+            _temporarySince = LogicalClock.Next();
     }
 
     private void Set(in SessionStep step, ReadOnlySpan<byte> bind)
@@ -198,7 +198,9 @@ internal sealed class StatementScope(ClientSession session)
         (_isPending, _madeOf) = (false, null);
     }
 
-    private string? ValueOf(string name) => _local[name] ?? session.Parameters[name];
+    /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
+    private string? ValueOf(string name) =>
+        _local[name] ?? (IsOfNames(name) ? session.Overrides : session.Parameters)[name];
 
     private static bool IsOfNames(string name) =>
         SettingNames.Is(name, SettingNames.SearchPath) || ParameterValues.IsRole(name);
