@@ -1,0 +1,74 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>
+/// Pools whose only server connection belongs to a pinned client. Each test has its own PostgreSQL, because the result
+/// depends on all of its connections.
+/// </summary>
+public sealed class PinnedOverflowTests
+{
+    private const string Lock = "select pg_advisory_lock(pg_backend_pid())";
+    private const string HalfUsed = "half of the database's connections are in use";
+
+    [Fact]
+    public async Task Other_clients_share_one_additional_connection_until_the_pin_ends()
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await using var pooler = await StartAsync(postgres);
+        await using var pinned = await pooler.ConnectAsync();
+        await using var one = await pooler.ConnectAsync();
+        await using var two = await pooler.ConnectAsync();
+        await pinned.ExecuteAsync(Lock);
+
+        var backends = await Task.WhenAll(BackendAsync(one), BackendAsync(two), BackendAsync(pinned));
+        Assert.Equal(backends[0], backends[1]);
+        Assert.NotEqual(backends[0], backends[2]);
+
+        await pinned.ExecuteAsync("discard all");
+        await pooler.WaitForLogAsync("too many servers in the pool");
+        Assert.Equal(await BackendAsync(one), await BackendAsync(pinned));
+    }
+
+    [Theory]
+    [InlineData(5, null, 0, HalfUsed)]
+    [InlineData(200, "database app", 0, HalfUsed)]
+    [InlineData(200, $"role {Users.Trust}", 0, HalfUsed)]
+    [InlineData(200, null, 2, "max_db_connections has been reached")]
+    public async Task The_pool_stops_growing_at_a_limit(int ofHost, string? limited, int ofPooler, string reason)
+    {
+        await using var postgres = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                MaxConnections = ofHost,
+                Settings = new Dictionary<string, string> { ["superuser_reserved_connections"] = "0" },
+            }
+        );
+        if (limited is not null)
+        {
+            await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
+            await admin.ExecuteAsync($"alter {limited} connection limit 4");
+        }
+
+        await using var pooler = await StartAsync(postgres, ("max_db_connections", ofPooler));
+        await using var first = await pooler.ConnectAsync();
+        await using var second = await pooler.ConnectAsync();
+        await using var third = await pooler.ConnectAsync();
+        await first.ExecuteAsync(Lock);
+        await second.ExecuteAsync(Lock);
+        var backend = await BackendAsync(second);
+
+        var waiting = BackendAsync(third);
+        await pooler.WaitForLogAsync(reason);
+        await second.ExecuteAsync("select pg_advisory_unlock_all()");
+        Assert.Equal(backend, await waiting);
+    }
+
+    private static Task<string?> BackendAsync(NpgsqlConnection client) => client.ScalarAsync("select pg_backend_pid()");
+
+    private static Task<PoolerProcess> StartAsync(PostgresServer postgres, params (string, object)[] more) =>
+        DcpProcess.StartAsync(
+            PoolerConfig.For(postgres, [("pool_mode", "transaction"), ("default_pool_size", 1), .. more])
+        );
+}
