@@ -50,6 +50,9 @@ internal enum TextTraits : ushort
     /// <summary>The text may run code that contains a writing statement, also through a view or a policy.</summary>
     CodeWrites = 1 << 13,
 
+    /// <summary>The text may run code that changes a setting only until the end of the transaction.</summary>
+    CodeSetsLocally = 1 << 14,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
-    Inherited = Primary | OfHost | Draws | Advisory | WaitsForLock | ChangesSchema | CodeWrites,
+    Inherited = Primary | OfHost | Draws | Advisory | WaitsForLock | ChangesSchema | CodeWrites | CodeSetsLocally,
 }

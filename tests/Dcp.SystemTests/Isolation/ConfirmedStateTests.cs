@@ -20,7 +20,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             ["-c work_mem=5MB", "-c app.tenant=acme"],
             [
                 "set app.tenant = ''|select set_config('app.tenant', '', false)|select set_tenant('')|select run('set app.tenant = ''''')",
-                "reset app.tenant|select set_config('app.tenant', null, false) is null|select reset_tenant()|select reset_all()|reset all",
+                "reset app.tenant|select set_config('app.tenant', null, false) is null|select reset_tenant()|select reset_all()|select run('reset app.tenant')|reset all",
                 "begin; set app.tenant = ''; reset work_mem; commit|set app.tenant = ''; select 1 / 0|set app.tenant = 'nobody'",
             ]
         );
@@ -82,6 +82,31 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             b: set timezone = 'Asia/Tokyo'
             b: {Tenant}, current_setting('timezone')
             a: {Tenant}, current_setting('timezone')
+            """
+        );
+
+    /// <summary>The second call finds dcp's question prepared, so it may be sent before the commit.</summary>
+    [Theory]
+    [InlineData("perform set_config('app.tenant', t, false)")]
+    [InlineData("perform set_config('app.tenant', t, false); raise notice 'done'")]
+    [InlineData("perform set_config('app.tenant', t, false); perform 1 / (2 - t::int)")]
+    [InlineData("perform set_config('app.tenant', t, false); set local app.tenant = 'local'")]
+    [InlineData("perform set_config('app.tenant', t, t = '2')")]
+    [InlineData("perform set_config('app.tenant', t, false); perform * from locally")]
+    [InlineData("perform set_config('app.tenant', t, false); insert into deferred default values")]
+    public Task A_function_leaves_the_value_that_holds_after_the_commit(string body) =>
+        RunAsync(
+            $"""
+            admin: create function set_locally() returns text language sql as $$select set_config('app.tenant', 'local', true)$$
+            admin: create view locally as select set_locally(); create table deferred(); grant all on locally, deferred to public
+            admin: create function late() returns trigger language plpgsql as $$begin set app.tenant = 'late'; return null; end$$
+            admin: create constraint trigger late after insert on deferred initially deferred for each row execute function late()
+            admin: create function choose(t text) returns void language plpgsql as $$begin {body}; end$$
+            a: » select choose('1')
+            a: » select choose('2')
+            b: set app.tenant = 'local'
+            b: {Tenant}
+            a: {Tenant}
             """
         );
 

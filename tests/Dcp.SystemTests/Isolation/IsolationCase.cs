@@ -16,6 +16,13 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
     /// <summary>Another client's look, which may have to wait for the server.</summary>
     private Task? _looking;
 
+    private bool _hasStartup;
+
+    /// <summary>
+    /// The manual's limit applies: code may reset a custom startup parameter, which looks the same as clearing it.
+    /// </summary>
+    private bool _mayLoseStartup;
+
     /// <summary>A description of the differences; empty if there are none.</summary>
     public async Task<string> RunAsync()
     {
@@ -65,6 +72,9 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
                     _looking ??= LookAsync(observer, user);
             }
 
+            if (end > 2 && _mayLoseStartup)
+                await TellAsync(actor, Request.Query("set app.user_id = 7"));
+
             if (end == 0)
                 await BreakOffAsync(actor, requests[sent]);
             else if (end > 2)
@@ -88,6 +98,7 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
     {
         if (_random.Next(4) != 0)
             return await stage.ConnectAsync(user);
+        _hasStartup = true;
         _story.Add("(startup packet: work_mem=7MB, app.user_id=7, TimeZone=Asia/Kolkata)");
         return await stage.ConnectAsync(
             user,
@@ -109,6 +120,7 @@ internal sealed class IsolationCase(IsolationStage stage, Way way, int number)
                 leaving = leaving.Named(Spelling.AnyName(_random, name));
         }
 
+        _mayLoseStartup = _hasStartup && way != Way.Plain && leaving.Sql is "reset all" or "reset app.user_id";
         if (way.Hidden)
             _story.Add($"(by way of {way}, what follows does this: {leaving.Sql})");
         string[] all = [.. way.Statements(leaving, i).Select(sql => Spelling.Any(_random, sql))];

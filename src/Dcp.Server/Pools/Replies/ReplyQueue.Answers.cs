@@ -43,6 +43,7 @@ internal sealed partial class ReplyQueue
                 WasHidden = Oldest.IsHidden;
                 return First == Request.Describe;
             case BackendCode.DataRow or BackendCode.CopyOutResponse or BackendCode.CopyData or BackendCode.CopyDone:
+                WasHidden = Oldest.IsHidden;
                 return First is Request.Query or Request.Execute;
             case BackendCode.FunctionCallResponse:
                 _isAnswered = true;

@@ -12,9 +12,14 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class Audit
 {
-    internal static long NextAt(Reactor reactor, PoolerSettings settings) =>
+    /// <summary>An audit costs the database as much as 50 small queries, so the pools of a large fleet take turns.</summary>
+    private const int MaxAuditsPerDelay = 10;
+
+    /// <param name="pools">The number of pools in the process.</param>
+    internal static long NextAt(Reactor reactor, PoolerSettings settings, int pools = 1) =>
         settings.ServerAuditDelay > TimeSpan.Zero
-            ? reactor.Clock.GetTimestamp() + reactor.ToTicks(settings.ServerAuditDelay)
+            ? reactor.Clock.GetTimestamp()
+                + reactor.ToTicks(settings.ServerAuditDelay * Math.Max(1.0, (double)pools / MaxAuditsPerDelay))
             : 0;
 
     /// <summary>The server counts as clean, and no client waits for it, unless all servers are audited.</summary>
@@ -29,7 +34,7 @@ internal static class Audit
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
     {
         var pool = server.Pool;
-        pool.AuditAt = NextAt(server.Reactor, pool.Settings);
+        pool.AuditAt = NextAt(server.Reactor, pool.Settings, pool.Set.All.Count);
         var (found, values) = await FindAsync(server);
         var name = $"{pool.Database.Name}/{pool.User.Name}";
         if (found.Count > 0 && server.IsUsable)

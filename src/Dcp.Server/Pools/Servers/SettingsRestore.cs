@@ -21,7 +21,13 @@ internal static class SettingsRestore
 {
     internal const string ResetAll = "RESET ALL";
 
-    internal const string SetConfigSql = "SELECT pg_catalog.set_config($1,$2,false)";
+    /// <summary>The value may be long, so it is not returned.</summary>
+    internal const string SetConfigSql = "SELECT pg_catalog.set_config($1,$2,false) IS NULL";
+
+    private static readonly RestoreStep s_asLogin = new(
+        "SELECT pg_catalog.set_config('role','none',true)",
+        SettingNames.Role
+    );
 
     /// <summary>The statement that sets a value, for servers that keep it prepared.</summary>
     internal static Statement SetConfig { get; } =
@@ -71,6 +77,10 @@ internal static class SettingsRestore
                 continue;
 
             changesRole |= (present.HasRole || isRole) && names.IsCheckedPerSession(name);
+
+            // PostgreSQL checks startup parameters before it applies the login's default role.
+            if (names.NeedsPrivilege(name) && !steps.Contains(s_asLogin))
+                steps.Add(s_asLogin);
 
             // The database reads each value in the encoding of the moment, and dcp writes UTF8.
             var isUtf8 = SettingNames.Is(name, SettingNames.Encoding) && (wanted.Rules & SqlRules.OtherEncoding) == 0;
@@ -150,7 +160,7 @@ internal static class SettingsRestore
             return role.Error ?? server.Loss;
 
         // Local changes leave the role that the session has after its transaction as it is.
-        List<RestoreStep> steps = [new("SELECT pg_catalog.set_config('role',NULL,true)")];
+        List<RestoreStep> steps = [];
         Plan(names, ParameterValues.Empty, values, steps);
         if (!values.HasRole)
             steps.Add(new($"SELECT pg_catalog.set_config('role',{Quote.Text(role.Value)},true)"));

@@ -69,22 +69,29 @@ internal static class SessionOverrides
     }
 
     /// <summary>
-    /// The changed settings that dcp could not set on another server, because they need a privilege that the session's
-    /// login may lack. A role or a SECURITY DEFINER function has set them.
+    /// The settings that dcp could not set on another server, because they need a privilege that the session's login
+    /// may lack. A role or a SECURITY DEFINER function has set them.
     /// </summary>
-    internal static string[] Unrestorable(ClientSession session, ServerConnection server, ParameterValues values)
+    internal static async ValueTask<string[]> UnrestorableAsync(ClientSession session, ServerConnection server)
     {
         var (state, known) = (session.FollowedState!, session.Pool!.Database.Effects.Names);
         string[] names = [];
-        foreach (var (name, value) in values.Items)
+        for (var i = 0; i < server.Overrides.Count; i++)
         {
-            var isUnrestorable = session.Overrides.Has(name, value)
-                ? state.Unrestorable.Contains(name, StringComparer.OrdinalIgnoreCase)
-                : known.NeedsPrivilege(name)
-                    && server.WelcomeValue(ParameterValues.Superuser) != "on"
-                    && session.AtLogin.Overrides[name] is null
-                    && (session.Overrides.HasRole || state.Ledger?.SetsDirectly(name) != true);
-            if (isUnrestorable)
+            var (name, value) = server.Overrides.Items[i];
+            if (!known.NeedsPrivilege(name) || session.AtLogin.Overrides[name] is not null)
+                continue;
+
+            if (server.Defaults.IsMissing(SettingNames.Role))
+                await server.Defaults.LoadAsync(SettingNames.Role);
+
+            var isByLogin =
+                server.WelcomeValue(ParameterValues.Superuser) == "on"
+                || (!session.Overrides.HasRole && state.Ledger?.SetsDirectly(name) == true);
+            var isRestorable = session.Overrides.Has(name, value)
+                ? !state.Unrestorable.Contains(name, StringComparer.OrdinalIgnoreCase)
+                : isByLogin && server.Defaults.IsDefault(SettingNames.Role, SettingNames.NoRole);
+            if (!isRestorable)
                 names = [.. names, name];
         }
 

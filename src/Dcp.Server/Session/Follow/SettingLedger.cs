@@ -151,7 +151,10 @@ internal sealed class SettingLedger
 
             // Another session user has no role.
             if (name is not null && SettingNames.Is(name, SettingNames.SessionUser))
-                values = values.Without(SettingNames.Role);
+                values =
+                    kind == StepKind.Set
+                        ? values.With(SettingNames.Role, SettingNames.NoRole)
+                        : values.Without(SettingNames.Role);
 
             var reported = name is null || !server.IsReported(name) ? null : server.Reported[name];
             if (kind == StepKind.Set && reported is not null && !entry.IsDirect)

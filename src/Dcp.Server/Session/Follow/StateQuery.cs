@@ -31,12 +31,41 @@ internal static class StateQuery
     /// </summary>
     internal static void AskAhead(ClientSession session, ServerConnection server)
     {
+        // Lent names are removed before the question.
+        if (session.UsedStatements?.Loans is { IsOpen: true })
+            return;
+
         var plan = PlanOf(session, server);
         if (plan is { Question: { } question, IsPrepared: true } && server.Statements.Use(question.Statement))
         {
             ServerQuery.Write(server, question.Statement);
             session.Lease.AskedAhead = question;
         }
+    }
+
+    /// <summary>
+    /// Sends the question before the Sync of a request, which saves the database a transaction and a packet. That is
+    /// only for values that the commit cannot change: no code sets one locally, and none writes and so fires a trigger.
+    /// </summary>
+    internal static void AskWithin(ClientSession session, ServerConnection server, in TextFacts facts)
+    {
+        const TextTraits changesLate = TextTraits.CodeWrites | TextTraits.CodeSetsLocally;
+        if (
+            (facts.Traits & (TextTraits.Query | changesLate)) != TextTraits.Query
+            || (facts.Indirect & ~StateEffects.Rescopes) != StateEffects.Settings
+            || facts.Effects != StateEffects.None
+            || !facts.Steps.IsEmpty
+            || server.Replies.Status != TransactionStatus.Idle
+            || PlanOf(session, server) is not { Asked: not null, Question: { } question, IsPrepared: true }
+            || !server.Statements.Use(question.Statement)
+        )
+            return;
+
+        FrontendMessages.WriteBind(server.Connection!, ""u8, question.Statement.ServerName, [0, 0, 0, 0, 0, 0]);
+        FrontendMessages.WriteExecute(server.Connection!, ""u8);
+        server.Replies.Sent(new PendingRequest { Request = Request.Bind, IsHidden = true });
+        server.Replies.Sent(new PendingRequest { Request = Request.Execute, IsHidden = true });
+        session.Lease.AskedWithin = question;
     }
 
     /// <summary>Settles the state. False if the session has ended; the server is then closed.</summary>
@@ -46,8 +75,23 @@ internal static class StateQuery
         var state = session.FollowedState!;
         var plan = PlanOf(session, server);
         var about = plan.About;
+
+        // Unknown code may have deallocated all statements. Only a question that was prepared before it would show that.
+        if (
+            (state.Seen & StateEffects.Unknown) != 0
+            && plan is { IsPrepared: true, Question: { } probe }
+            && !server.Statements.Has(probe.Statement)
+        )
+            server.Statements.Doubt();
+
         var (answer, error) = (new StateAnswer([]), (ErrorFields?)null);
-        if (plan.Question is not null || session.Lease.AskedAhead is not null || session.Subscription is not null)
+        if (session.Lease.TakeAnswerTo(plan.Question) is { } early)
+        {
+            session.Counters.StateQuestions++;
+            state.Cost?.Asked();
+            answer = early;
+        }
+        else if (plan.Question is not null || session.Lease.AskedAhead is not null || session.Subscription is not null)
         {
             server.Notified = Listening.Reader(session, isNew: true);
             (answer, error) = await AskAsync(session, server, plan);
@@ -147,6 +191,7 @@ internal static class StateQuery
         if (answer.Fingerprint is { } hash)
             server.Pool.Listings.AddHash(session.FollowedState!.Cause, hash, present);
 
+        session.FollowedState!.Unrestorable = await SessionOverrides.UnrestorableAsync(session, server);
         Adopt(session, server);
         return null;
     }
@@ -316,7 +361,6 @@ internal static class StateQuery
         if (isNewRole || state.Ledger is { HasSetRole: true })
             server.RoleSetAt = LogicalClock.Next();
 
-        state.Unrestorable = SessionOverrides.Unrestorable(session, server, wanted);
         session.Overrides = wanted;
         ReportedParameters.Tell(session, reported, superuser);
         session.Connection.Flush();

@@ -139,6 +139,13 @@ internal static class Exchange
                 verdict = Rerun.Verdict.Wait;
             }
 
+            // Its answer cannot be held until a ReadyForQuery that may never come.
+            if (verdict == Rerun.Verdict.Pass && server.Replies.MaySkipQuery)
+            {
+                rerun?.Break();
+                rerun = null;
+            }
+
             if (verdict == Rerun.Verdict.Pass)
                 verdict = rerun?.Look(server) ?? verdict;
 

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -97,11 +98,18 @@ internal sealed class Lease(ClientSession session)
     internal bool HoldsInput =>
         Prelude is { IsSent: true, Taken: > 0 }
         || AskedAhead is not null
+        || AskedWithin is not null
         || Joined is not null
         || Server!.Replies.IsResynchronizing;
 
     /// <summary>The question that was sent behind the present request; null if there is none.</summary>
     internal Question? AskedAhead { get; set; }
+
+    /// <summary>The question that was sent within the present request; null if there is none.</summary>
+    internal Question? AskedWithin { get; set; }
+
+    /// <summary>Its answer, if that has arrived in one piece with the client's. Otherwise it is asked again.</summary>
+    internal StateAnswer? AnswerWithin { get; set; }
 
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementWatch? Watch { get; set; }
@@ -139,6 +147,14 @@ internal sealed class Lease(ClientSession session)
             ReportedParameters.ReportPromotion(session);
         IsUnused = true;
         _hasRested = (StartedAt - server.QuietSince) * RestsPerSecond >= session.Reactor.Clock.TimestampFrequency;
+    }
+
+    /// <summary>Ends the question within the last request. Returns its answer if it is one to this question.</summary>
+    internal StateAnswer? TakeAnswerTo(Question? question)
+    {
+        var answer = ReferenceEquals(question, AskedWithin) ? AnswerWithin : null;
+        (AskedWithin, AnswerWithin) = (null, null);
+        return answer;
     }
 
     /// <summary>Notes that the server has answered one of dcp's own questions.</summary>
@@ -288,7 +304,7 @@ internal sealed class Lease(ClientSession session)
 
         session.FollowedState?.TransactionOver();
         Sequences.EndLease(session);
-        (Joined, HasFailed) = (null, false);
+        (Joined, HasFailed, AskedWithin, AnswerWithin) = (null, false, null, null);
         Server = null;
         AwaitsNotification = IsInExchange = IsUnused = IsPlain = _runs = false;
         session.ToClient.CollectEvents();
@@ -315,6 +331,11 @@ internal sealed class Lease(ClientSession session)
 
         var hasDrawn = session.FollowedState is { HasDrawn: true };
         var need = session.FollowedState?.EndLease(isLeaving) ?? CleaningNeed.None;
+
+        // The client has left before a question could show whether its code has deallocated all statements.
+        if (need == CleaningNeed.Clean && !server.IsCockroach)
+            server.Statements.Doubt();
+
         if (need == CleaningNeed.Later && server.IsCockroach)
             need = CleaningNeed.Clean;
         else if (need == CleaningNeed.Later)

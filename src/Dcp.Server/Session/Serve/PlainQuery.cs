@@ -13,6 +13,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class PlainQuery
 {
+    private const int ReadyLength = MessageScanner.HeaderSize + 1;
+
     /// <summary>The effects that only matter after the request.</summary>
     private const StateEffects Afterwards =
         StateEffects.Leaves & ~StateEffects.Prepares
@@ -93,6 +95,7 @@ internal static class PlainQuery
         if (
             (!facts.IsPlain || facts.Details is not null)
             && session.FollowedState is { MustLook: true } state
+            && lease.AskedWithin is null
             && EndsTransaction(server, facts, state)
         )
             StateQuery.AskAhead(session, server);
@@ -166,26 +169,47 @@ internal static class PlainQuery
 
         session.Lease.Prelude?.Send(server, MayJoin(session, facts));
         var output = server.Connection!;
+
+        // A question of dcp's own may go before the Sync.
+        var messages = facts.IsPlain ? input : input[..^MessageScanner.HeaderSize];
         if (!request.Text.IsEmpty)
         {
             statements.ParseUnnamed(server, request.Text, whole: true, facts);
             statements.Use(server, Request.Bind, default, request.Bind);
-            output.Write(input);
+            output.Write(messages);
         }
         else
         {
             var name = statements.Use(server, Request.Bind, request.Name, request.Bind);
             FrontendMessages.WriteBind(output, ""u8, name, request.Bind[(request.Name.Length + 2)..]);
-            output.Write(input[(MessageScanner.HeaderSize + request.Bind.Length)..]);
+            output.Write(messages[(MessageScanner.HeaderSize + request.Bind.Length)..]);
         }
 
         if (request.Describes)
             server.Replies.Sent(Request.Describe);
 
         server.Replies.Sent(Request.Execute);
-        server.Replies.Sent(Request.Sync);
         session.FollowedState?.Executed(isUnnamed: true);
+        if (!facts.IsPlain)
+        {
+            if (
+                session.FollowedState is { MustLook: true }
+                && IsSelect(request.Text.IsEmpty ? statements.Mine.Find(request.Name)!.Statement.Body : request.Text)
+            )
+                StateQuery.AskWithin(session, server, facts);
+
+            FrontendMessages.WriteSync(output);
+        }
+
+        server.Replies.Sent(Request.Sync);
         return true;
+    }
+
+    /// <summary>Unlike WITH, a SELECT cannot contain a statement that writes.</summary>
+    private static bool IsSelect(ReadOnlySpan<byte> sql)
+    {
+        SqlReader reader = new(sql);
+        return reader.Read() && reader.Is("select"u8);
     }
 
     /// <summary>The statement leaves nothing if it fails, and its client does not keep the server.</summary>
@@ -221,10 +245,16 @@ internal static class PlainQuery
     private static bool TryAnswer(ClientSession session, ServerConnection server)
     {
         var input = server.Connection!.Input;
-        var length = LengthOfOrdinary(input, server.Replies.First, server.Replies.Count);
+        var lease = session.Lease;
+        var hasQuestion = lease.AskedWithin is not null;
+        var own = LengthOfOrdinary(input, server.Replies.First, server.Replies.Count - (hasQuestion ? 2 : 0));
+        var asked = hasQuestion && own > 0 ? LengthOfOrdinary(input[own..], Request.Bind, count: 3) : 0;
+        var length = own + asked + ReadyLength;
         if (
-            length == 0
-            || (length != input.Length && session.Lease.AskedAhead is null)
+            own == 0
+            || hasQuestion != asked > 0
+            || input[(own + asked)..] is not [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
+            || (length != input.Length && lease.AskedAhead is null)
             || server.OwesReports
             || session.Connection.IsCongested
             || session.Host.IsSuspended
@@ -232,9 +262,15 @@ internal static class PlainQuery
             return false;
 
         var status = (TransactionStatus)input[length - 1];
-        session.Connection.Write(input[..length]);
+        if (hasQuestion)
+        {
+            lease.AnswerWithin = new StateAnswer(RowsOf(input.Slice(own, asked)));
+            session.Connection.Write(input[..own]);
+        }
+
+        session.Connection.Write(input[(hasQuestion ? own + asked : 0)..length]);
         session.Connection.Flush();
-        session.Counters.Sent += length;
+        session.Counters.Sent += length - asked;
         server.Connection.Consume(length);
         if (server.Replies.First == Request.Query)
             server.Replies.QueryDone(status);
@@ -245,14 +281,25 @@ internal static class PlainQuery
         return true;
     }
 
-    /// <summary>The length of an ordinary answer at the beginning of a server's input; 0 if there is none.</summary>
+    private static List<string?[]> RowsOf(ReadOnlySpan<byte> answer)
+    {
+        List<string?[]> rows = [];
+        while (RetryRequest.TryNext(answer, out var type, out var body, out answer))
+        {
+            if ((BackendCode)type == BackendCode.DataRow && DataRowMessage.TryParse(body, out var row))
+                rows.Add(row.ToTexts());
+        }
+
+        return rows;
+    }
+
+    /// <summary>The length of an ordinary answer in front, up to its command tag; 0 if there is none.</summary>
     /// <param name="first">The first of the requests that the server owes a reply for.</param>
     /// <param name="count">The number of these requests.</param>
     private static int LengthOfOrdinary(ReadOnlySpan<byte> input, Request first, int count)
     {
         // ParseComplete and BindComplete.
         var confirmations = "1\0\0\0\x04"u8 + "2\0\0\0\x04"u8;
-        ReadOnlySpan<byte> ready = [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5];
         var (at, describes) = (0, false);
         if (first != Request.Query)
         {
@@ -274,13 +321,7 @@ internal static class PlainQuery
                 return 0;
 
             if (code == BackendCode.CommandComplete)
-            {
-                var isOver =
-                    input[next..].StartsWith(ready) && input[(next + ready.Length)..] is [(byte)'I' or (byte)'T', ..];
-                return isOver && CommandTag.SaysNothing(input[(at + MessageScanner.HeaderSize)..next])
-                    ? next + ready.Length + 1
-                    : 0;
-            }
+                return CommandTag.SaysNothing(input[(at + MessageScanner.HeaderSize)..next]) ? next : 0;
 
             if (
                 !describes

@@ -309,6 +309,9 @@ internal static partial class Serve
         if (session.Lease.Joined is { } before)
             session.Lease.EndJoined(before);
 
+        if (session.Lease is { AskedWithin: not null, AnswerWithin: null })
+            session.Lease.AskedWithin = null;
+
         if (server.HasNewReports)
             ReportedParameters.Explain(session, server);
 

@@ -90,6 +90,7 @@ internal struct FactsBuilder
             facts.Add(StateEffects.Unknown, "follows a change to how string literals are parsed");
 
         StatementReader.ReadAll(text, ref facts);
+        facts.NoteDynamicReset(text);
         return facts.Build(text);
     }
 
@@ -99,6 +100,7 @@ internal struct FactsBuilder
     {
         FactsBuilder facts = new() { _uses = [] };
         facts.ReadCode(body, arguments);
+        facts.NoteDynamicReset(body);
         var effects = facts._indirect & ~(StateEffects.Recalls | StateEffects.Lists);
         NameEffect own = new(effects, facts.Traits & TextTraits.Inherited, facts._settings ?? [], facts._why);
         return (own, [.. facts._uses!]);
@@ -233,6 +235,9 @@ internal struct FactsBuilder
         if (!IsOwn && (name is null || SettingNames.Rescopes(name)))
             Add(StateEffects.Rescopes, null);
 
+        if (!IsOwn && step.IsLocal.TruthIn(default) != false)
+            Traits |= TextTraits.CodeSetsLocally;
+
         // The seed outlasts the transaction, even with LOCAL.
         var isSeed = name is not null && SettingNames.Is(name, "seed");
         if ((isLocal && !isSeed) || (name is not null && SettingNames.IsOfTransaction(name)))
@@ -270,6 +275,20 @@ internal struct FactsBuilder
     {
         Traits |= TextTraits.ChangesSchema;
         (_changes ??= []).Add(change);
+    }
+
+    /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>
+    private void NoteDynamicReset(ReadOnlySpan<byte> text)
+    {
+        if ((_indirect & (StateEffects.Unknown | StateEffects.HiddenName)) == 0)
+            return;
+
+        var word = "reset "u8;
+        for (; text.IndexOfAny("'$"u8) is >= 0 and var at; text = text[(at + 1)..])
+        {
+            if (text.Length > at + word.Length && Ascii.EqualsIgnoreCase(text.Slice(at + 1, word.Length), word))
+                _indirect |= StateEffects.Resets | StateEffects.AnySetting;
+        }
     }
 
     private void Inherit(NameEffect effect)

@@ -182,10 +182,13 @@ internal sealed class SchemaGraph
         if (key is NameKey.Everything or NameKey.SchemaChange || NameKey.For(key, NameUse.Call) == NameKey.AnyTable)
             effects = (effects & Drastic) == 0 ? effects : (effects & ~Drastic) | StateEffects.Unknown;
 
-        // Without effects, a table matters only to standbys, or if reading it writes. Otherwise every statement would
-        // be searched for it.
+        // Without effects, a table matters only to standbys, or if reading it writes or sets. Otherwise every statement
+        // would be searched for it.
         if (NameKey.UseOf(key) != NameUse.Call && (NameKey.UseOf(key) != NameUse.Read || !_routesReads))
-            traits &= NameKey.UseOf(key) == NameUse.Read ? TextTraits.CodeWrites : TextTraits.None;
+            traits &=
+                NameKey.UseOf(key) == NameUse.Read
+                    ? TextTraits.CodeWrites | TextTraits.CodeSetsLocally
+                    : TextTraits.None;
 
         if (_harmless.Contains(key))
             effects &= StateEffects.Rescopes;

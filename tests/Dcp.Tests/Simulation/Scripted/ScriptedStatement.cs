@@ -117,7 +117,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     }
 
     [GeneratedRegex(
-        @"^select pg_catalog\.set_config\((E?)'((?:[^']|'')*)',(E?)'((?:[^']|'')*)',false\)(?: AS (\w+))?$",
+        @"^select pg_catalog\.set_config\((E?)'((?:[^']|'')*)',(E?)'((?:[^']|'')*)',false\)(?: AS (\w+)| IS NULL)?$",
         RegexOptions.IgnoreCase
     )]
     private static partial Regex SetConfig();

@@ -38,7 +38,7 @@ RESET ROLE
 ----
 RESET "search_path"
 ----
-SELECT pg_catalog.set_config($1,$2,false)
+SELECT pg_catalog.set_config($1,$2,false) IS NULL
 ----
 SELECT pg_catalog.set_config('TimeZone','Asia/Tokyo',true) AS dcp_restores_0123456789abcdef
 ----
