@@ -39,6 +39,22 @@ public sealed class QuietDatabaseTests
     }
 
     [Fact]
+    public async Task A_snapshot_says_nothing_on_another_server()
+    {
+        await using var world = World.Start(Settings);
+        var client = Use(world);
+        world.Database.Backends[0].Kill(null);
+
+        Assert.EndsWith(
+            SchemaQuestion.Checksum,
+            Assert.Single(AddedToNextQuery(world, client)),
+            StringComparison.Ordinal
+        );
+        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task The_server_on_which_an_outside_change_is_found_is_reset()
     {
         await using var world = World.Start(Settings);

@@ -99,7 +99,7 @@ internal sealed class CatalogueReader
         if (Array.TrueForAll(parts, one => _rows.CountOf(one.Part.Kind) <= one.All))
         {
             var checksum = counts.Sum(row => SchemaQuestion.Number(row[^1]));
-            _version = new CatalogueVersion(server.WelcomeValue("server_version"), snapshot, checksum);
+            _version = new CatalogueVersion(server, snapshot, checksum);
         }
 
         if (!hasChanged && !isOther && _last is { Graph: not null } && _last.Declarations == declarations)

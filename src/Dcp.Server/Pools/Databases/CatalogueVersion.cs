@@ -9,10 +9,10 @@ namespace Dcp.Server.Pools;
 /// The state of the catalogue that a copy was made from. It lets the database confirm the copy for a thirtieth of the
 /// cost of asking what is new if nothing was written on its host, and otherwise for a fifth. On the server's reactor.
 /// </summary>
-/// <param name="serverVersion">The copy includes the built-in functions of this version.</param>
+/// <param name="source">The server that the copy was read on.</param>
 /// <param name="snapshot">The answer to <see cref="SchemaQuestion.Snapshot"/>.</param>
 /// <param name="checksum">The checksum in the answer to <see cref="SchemaQuestion.Checksum"/>.</param>
-internal sealed class CatalogueVersion(string? serverVersion, string? snapshot, long checksum)
+internal sealed class CatalogueVersion(ServerConnection source, string? snapshot, long checksum)
 {
     /// <summary>Planning the query takes twice as long as running it, so servers keep it prepared.</summary>
     private static readonly Statement s_checksum = new(
@@ -24,6 +24,11 @@ internal sealed class CatalogueVersion(string? serverVersion, string? snapshot, 
 
     private static readonly string s_execute = $"EXECUTE {Quote.Name(Encoding.ASCII.GetString(s_checksum.ServerName))}";
 
+    /// <summary>The copy includes the built-in functions of this version.</summary>
+    private readonly string? _serverVersion = source.WelcomeValue("server_version");
+
+    /// <summary>A snapshot is only compared on its own server. The host of another may have restarted.</summary>
+    private long _serverId = source.Id;
     private string? _snapshot = snapshot;
 
     /// <summary>The snapshot had changed the last time, so it is not worth a query of its own.</summary>
@@ -32,10 +37,10 @@ internal sealed class CatalogueVersion(string? serverVersion, string? snapshot, 
     /// <summary>False if the catalogue has changed, or if the server does not tell.</summary>
     internal async Task<bool> IsCurrentAsync(ServerConnection server)
     {
-        if (server.WelcomeValue("server_version") != serverVersion)
+        if (server.WelcomeValue("server_version") != _serverVersion)
             return false;
 
-        var mayBeQuiet = _snapshot is not null && !_isHostBusy && server.InRecovery != true;
+        var mayBeQuiet = _snapshot is not null && !_isHostBusy && server.Id == _serverId;
         if (mayBeQuiet && (await ServerQuery.AskAsync(server, SchemaQuestion.Snapshot)).Value == _snapshot)
             return true;
 
@@ -53,7 +58,7 @@ internal sealed class CatalogueVersion(string? serverVersion, string? snapshot, 
         if (answer is not { Error: null, Rows: [[var now, var sum]] } || SchemaQuestion.Number(sum) != checksum)
             return false;
 
-        (_isHostBusy, _snapshot) = (now != _snapshot, now);
+        (_isHostBusy, _snapshot, _serverId) = (now != _snapshot, now, server.Id);
 
         // Parse has no lock_timeout, so it follows a successful query. It does not displace a client's statement.
         if (!isPrepared && server.IsUsable && server.Statements.Count < server.Pool.Settings.MaxPreparedStatements)

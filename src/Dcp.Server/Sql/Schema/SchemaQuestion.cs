@@ -21,14 +21,13 @@ internal static class SchemaQuestion
         + "SET LOCAL max_parallel_workers_per_gather=0;";
 
     /// <summary>
-    /// A text that stays the same only while no transaction that has written ends on the host. Null on a standby, whose
-    /// snapshots do not list their running transactions. It needs no <see cref="Begin"/>.
+    /// On a primary, the answer changes whenever a transaction ends that has written. It needs no <see cref="Begin"/>.
     /// </summary>
-    internal const string Snapshot = $"SELECT {SnapshotColumn}";
+    internal const string Snapshot = "SELECT pg_catalog.txid_current_snapshot()";
 
+    /// <summary>The same as a column. Null on a standby, whose snapshots do not list running transactions.</summary>
     private const string SnapshotColumn =
-        "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.concat_ws(' ',pg_catalog.txid_current_snapshot(),"
-        + "pg_catalog.date_part('epoch',pg_catalog.pg_postmaster_start_time()),pg_catalog.current_database()) END";
+        "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.txid_current_snapshot() END";
 
     /// <summary>Each insert, update and delete changes this sum, whatever the order of the rows.</summary>
     private const string SumOfRows = "sum(hashtext(xmin::text))";
