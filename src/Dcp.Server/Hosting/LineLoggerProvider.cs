@@ -14,6 +14,8 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogOffice, ILogOutput
 {
+    private static readonly byte[] s_process = Encoding.ASCII.GetBytes($" UTC [{Environment.ProcessId}] ");
+
     private readonly TimeProvider _clock;
     private readonly LogFormat _format;
     private readonly LogOutlet? _everyLine;
@@ -91,8 +93,9 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogOffice,
             _format == LogFormat.Json
                 ? JsonLine.Of(now, Word(logLevel), eventId.Id, message, state, exception)
                 : TextLine(now, logLevel, text);
-        _everyLine?.Write(line);
-        _file?.Write(line);
+        var isRoutine = eventId.Id is PoolerLog.LoginEvent or PoolerLog.CloseEvent;
+        _everyLine?.Write(line, isRoutine);
+        _file?.Write(line, isRoutine);
         SendToSyslog(logLevel, now, text);
     }
 
@@ -186,13 +189,26 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogOffice,
             ? JsonLine.Of(now, Word(LogLevel.Warning), 0, text, null, null)
             : TextLine(now, LogLevel.Warning, text);
 
-    private static byte[] TextLine(DateTimeOffset now, LogLevel level, string text) =>
-        Encoding.UTF8.GetBytes(
-            $"{now:yyyy-MM-dd HH:mm:ss.fff} UTC [{Environment.ProcessId}] {Word(level)} {text.Replace("\n", "\n\t", StringComparison.Ordinal)}\n"
-        );
+    /// <summary>Each login has two of these, so it avoids custom formats, which are interpreted each time.</summary>
+    private static byte[] TextLine(DateTimeOffset now, LogLevel level, string text)
+    {
+        Span<byte> iso = stackalloc byte[32];
+        now.UtcDateTime.TryFormat(iso, out _, "O", CultureInfo.InvariantCulture);
+        iso["yyyy-MM-dd".Length] = (byte)' ';
+        var time = iso[.."yyyy-MM-dd HH:mm:ss.fff".Length];
+        var rest = string.Concat(Word(level), " ", text.Replace("\n", "\n\t", StringComparison.Ordinal), "\n");
+        var head = time.Length + s_process.Length;
+        var line = new byte[head + Encoding.UTF8.GetByteCount(rest)];
+        time.CopyTo(line);
+        s_process.CopyTo(line, time.Length);
+        Encoding.UTF8.GetBytes(rest, line.AsSpan(head));
+        return line;
+    }
 
     private static string Printable(string text)
     {
+        if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            return text;
         StringBuilder? clean = null;
         for (var i = 0; i < text.Length; i++)
         {

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace Dcp.Server.Hosting;
 
@@ -12,6 +14,15 @@ internal sealed class LogOutlet : IDisposable
     /// <summary>Limit of waiting lines in bytes, enough for some thousand lines.</summary>
     private const int MostWaiting = 1 << 20;
 
+    /// <summary>Limit for several lines in one write. A pipe does not mix that much with another process's.</summary>
+    private const int MaxWrite = 4096;
+
+    /// <summary>
+    /// Time after a write for which routine lines are collected. Waking the thread for each would be a fifth of the
+    /// cost of a login.
+    /// </summary>
+    private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Time until the next attempt while lines are missing, if there is no new line before.</summary>
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
 
@@ -23,12 +34,17 @@ internal sealed class LogOutlet : IDisposable
     private readonly object _gate = new();
     private readonly LogTarget _target;
     private readonly ILogOffice _office;
+    private readonly ArrayBufferWriter<byte> _batch = new(MaxWrite);
     private List<byte[]> _waiting = [];
     private int _waitingBytes;
     private long _missing;
     private string _reason = "";
     private volatile bool _isTroubled;
     private bool _isWriting;
+    private bool _isAsleep;
+
+    /// <summary>The waiting lines have to be written without lingering.</summary>
+    private bool _isUrgent;
     private bool _mustReopen;
     private bool _hasEnded;
 
@@ -43,7 +59,8 @@ internal sealed class LogOutlet : IDisposable
     internal string Name => _target.Name;
 
     /// <summary>Writes a line. Does not block.</summary>
-    internal void Write(byte[] line)
+    /// <param name="isRoutine">The line may wait a moment for others.</param>
+    internal void Write(byte[] line, bool isRoutine = false)
     {
         lock (_gate)
         {
@@ -53,8 +70,8 @@ internal sealed class LogOutlet : IDisposable
             {
                 _waiting.Add(line);
                 _waitingBytes += line.Length;
-                if (!_isWriting)
-                    Monitor.PulseAll(_gate);
+                if (_isAsleep || (!isRoutine && !_isUrgent))
+                    Wake();
                 return;
             }
         }
@@ -68,7 +85,7 @@ internal sealed class LogOutlet : IDisposable
         lock (_gate)
         {
             _mustReopen = true;
-            Monitor.PulseAll(_gate);
+            Wake();
             WaitUntil(() => !_mustReopen);
         }
     }
@@ -77,7 +94,10 @@ internal sealed class LogOutlet : IDisposable
     internal void Flush()
     {
         lock (_gate)
+        {
+            Wake();
             WaitUntil(() => _waiting.Count == 0 && !_isWriting);
+        }
     }
 
     /// <summary>Writes the waiting lines, if that is possible in a short time.</summary>
@@ -86,9 +106,15 @@ internal sealed class LogOutlet : IDisposable
         lock (_gate)
         {
             _hasEnded = true;
-            Monitor.PulseAll(_gate);
-            WaitUntil(() => _waiting.Count == 0 && !_isWriting);
+            Flush();
         }
+    }
+
+    /// <summary>Called with the gate.</summary>
+    private void Wake()
+    {
+        (_isUrgent, _isAsleep) = (true, false);
+        Monitor.PulseAll(_gate);
     }
 
     /// <summary>Called with the gate.</summary>
@@ -109,10 +135,7 @@ internal sealed class LogOutlet : IDisposable
         {
             if (mustReopen)
                 TryReopen();
-            if (lines.Count == 0)
-                TryWrite([]);
-            foreach (var line in lines)
-                TryWrite(line);
+            WriteInBatches(CollectionsMarshal.AsSpan(lines));
             lines.Clear();
         }
 
@@ -128,8 +151,11 @@ internal sealed class LogOutlet : IDisposable
         {
             _isWriting = false;
             Monitor.PulseAll(_gate);
+            if (!_isUrgent && !_hasEnded)
+                Monitor.Wait(_gate, s_linger);
             while (_waiting.Count == 0 && !_mustReopen && !_hasEnded)
             {
+                _isAsleep = true;
                 if (!Monitor.Wait(_gate, _isTroubled ? s_retry : Timeout.InfiniteTimeSpan))
                     break;
             }
@@ -137,11 +163,23 @@ internal sealed class LogOutlet : IDisposable
             mustReopen = _mustReopen;
             if (_hasEnded && _waiting.Count == 0)
                 return false;
-            _isWriting = true;
+            (_isWriting, _isAsleep, _isUrgent) = (true, false, false);
             (lines, _waiting) = (_waiting, lines);
             _waitingBytes = 0;
             return true;
         }
+    }
+
+    private void WriteInBatches(ReadOnlySpan<byte[]> lines)
+    {
+        do
+        {
+            var (count, bytes) = (0, 0);
+            while (count < lines.Length && (count == 0 || bytes + lines[count].Length <= MaxWrite))
+                bytes += lines[count++].Length;
+            TryWrite(lines[..count]);
+            lines = lines[count..];
+        } while (!lines.IsEmpty);
     }
 
     private void TryReopen()
@@ -159,7 +197,7 @@ internal sealed class LogOutlet : IDisposable
             {
                 var text = $"{exception.Message}; logging continues in the old file until then";
                 _office.Lost(this, text, 0);
-                TryWrite(_office.Line(text));
+                TryWrite([_office.Line(text)]);
             }
             else
             {
@@ -174,20 +212,24 @@ internal sealed class LogOutlet : IDisposable
         }
     }
 
-    /// <param name="line">Empty if there is no new line, but perhaps an earlier loss to report.</param>
-    private void TryWrite(byte[] line)
+    /// <param name="lines">Empty if there is no new line, but perhaps an earlier loss to report.</param>
+    private void TryWrite(ReadOnlySpan<byte[]> lines)
     {
+        _batch.ResetWrittenCount();
+        foreach (var line in lines)
+            _batch.Write(line);
+        var written = 0;
         var missing = Interlocked.Read(ref _missing);
         try
         {
             if (missing > 0)
             {
                 var text = $"log lines lost here: {missing} ({_reason})";
-                _target.Write(_office.Line(text));
+                _target.Write(_office.Line(text), out _);
                 Interlocked.Add(ref _missing, -missing);
             }
 
-            _target.Write(line);
+            _target.Write(_batch.WrittenSpan, out written);
             if (!_isTroubled || _target is { IsStale: true, IsOpen: true })
                 return;
             _isTroubled = false;
@@ -197,7 +239,9 @@ internal sealed class LogOutlet : IDisposable
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            Lose(exception.Message, line.Length > 0 ? 1 : 0);
+            while (!lines.IsEmpty && (written -= lines[0].Length) >= 0)
+                lines = lines[1..];
+            Lose(exception.Message, lines.Length);
         }
     }
 

@@ -9,7 +9,7 @@ namespace Dcp.Server.Hosting;
 /// thread.
 /// </summary>
 /// <param name="path">The file; null for standard error.</param>
-/// <param name="isBrief">The file is only open while a line is written, so that it can be moved away.</param>
+/// <param name="isBrief">The file is only open while lines are written, so that it can be moved away.</param>
 internal sealed partial class LogTarget(string? path, bool isBrief = false) : IDisposable
 {
     private const int StandardError = 2;
@@ -50,10 +50,12 @@ internal sealed partial class LogTarget(string? path, bool isBrief = false) : ID
         _endsWithinLine = false;
     }
 
-    /// <summary>Writes one line.</summary>
-    /// <exception cref="IOException">The line was not written, or only in part.</exception>
-    internal void Write(ReadOnlySpan<byte> line)
+    /// <summary>Writes whole lines.</summary>
+    /// <param name="written">The number of their bytes that were written, also after an exception.</param>
+    /// <exception cref="IOException">The lines were not written, or only in part.</exception>
+    internal void Write(ReadOnlySpan<byte> lines, out int written)
     {
+        written = 0;
         if (IsStale)
         {
             try
@@ -67,9 +69,9 @@ internal sealed partial class LogTarget(string? path, bool isBrief = false) : ID
         }
 
         if (_endsWithinLine)
-            WriteAll("\n"u8);
+            WriteAll("\n"u8, out _);
         _endsWithinLine = false;
-        WriteAll(line);
+        WriteAll(lines, out written);
         if (!isBrief)
             return;
         Dispose();
@@ -78,9 +80,9 @@ internal sealed partial class LogTarget(string? path, bool isBrief = false) : ID
 
     public void Dispose() => _file?.Dispose();
 
-    private void WriteAll(ReadOnlySpan<byte> bytes)
+    private void WriteAll(ReadOnlySpan<byte> bytes, out int written)
     {
-        for (var written = 0; written < bytes.Length; )
+        for (written = 0; written < bytes.Length; )
         {
             var count = WriteSome(_file!, bytes[written..], bytes.Length - written);
             if (count > 0)
@@ -99,7 +101,7 @@ internal sealed partial class LogTarget(string? path, bool isBrief = false) : ID
                     _ = Wait(ref awaited, 1, -1);
                     break;
                 default:
-                    _endsWithinLine |= written > 0;
+                    _endsWithinLine |= written > 0 && bytes[written - 1] != '\n';
                     throw new IOException($"cannot write to {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
         }

@@ -10,18 +10,34 @@ internal sealed class MemoryCare
     private const long Burst = 8 << 20;
     private const long Quiet = 256 << 10;
 
+    /// <summary>
+    /// A burst is over when this many calls in a row find less than this part of its highest rate. Steady logins at a
+    /// low rate would only fetch the memory back.
+    /// </summary>
+    private const int QuietCalls = 3,
+        QuietPart = 8;
+
     private long _seen;
     private long _collected;
+    private long _highest;
+    private int _quietCalls;
 
     /// <summary>Checks the allocations since the last call. Any single thread, called regularly.</summary>
     internal void Look()
     {
-        var allocated = GC.GetTotalAllocatedBytes();
-        var isQuiet = allocated - _seen < Quiet;
-        _seen = allocated;
-        if (!isQuiet || allocated - _collected < Burst)
-            return;
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        _collected = allocated;
+        if (IsBurstOver(GC.GetTotalAllocatedBytes()))
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
+    /// <param name="allocated">The number of bytes that the process has allocated so far.</param>
+    internal bool IsBurstOver(long allocated)
+    {
+        var recent = allocated - _seen;
+        (_seen, _highest) = (allocated, Math.Max(_highest, recent));
+        _quietCalls = recent < Math.Min(Quiet, _highest / QuietPart) ? _quietCalls + 1 : 0;
+        if (_quietCalls < QuietCalls || allocated - _collected < Burst)
+            return false;
+        (_collected, _highest) = (allocated, 0);
+        return true;
     }
 }

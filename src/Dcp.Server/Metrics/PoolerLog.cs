@@ -13,6 +13,10 @@ namespace Dcp.Server.Metrics;
 /// reload may change them.</param>
 internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connections)
 {
+    /// <summary>The event ids of the two lines that every client causes.</summary>
+    internal const int LoginEvent = 1,
+        CloseEvent = 2;
+
     /// <summary>The reasons for closed connections so far.</summary>
     internal CloseCounts Closes { get; } = new();
 
@@ -81,7 +85,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     private static LogLevel LevelOf(bool isOn) => isOn ? LogLevel.Information : LogLevel.Debug;
 
     [LoggerMessage(
-        EventId = 1,
+        EventId = LoginEvent,
         Message = "{Who} login attempt: db={Database} user={User} tls={Tls} replication={Replication}"
     )]
     private partial void LogClientLogin(
@@ -93,7 +97,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         string replication
     );
 
-    [LoggerMessage(EventId = 2, Message = "{Who} closing because: {Reason} (age={Seconds}s)")]
+    [LoggerMessage(EventId = CloseEvent, Message = "{Who} closing because: {Reason} (age={Seconds}s)")]
     private partial void LogClosed(LogLevel level, string who, string reason, long seconds);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Warning, Message = "{Who} pooler error: {Reason}")]

@@ -16,6 +16,7 @@ namespace Dcp.Server.Session;
 internal sealed class SessionHost
 {
     private readonly SessionSet[] _sets;
+    private readonly WelcomeMessages[] _welcomes;
     private static readonly StopRequest s_demoted = StopRequest.Closing("the database has become a standby");
 
     private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _held;
@@ -39,6 +40,7 @@ internal sealed class SessionHost
         CancelKeys = new CancelKeys(() => catalog.Settings.PeerId);
         _sets = [.. reactors.Select(reactor => new SessionSet(reactor))];
         _held = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
+        _welcomes = [.. reactors.Select(_ => new WelcomeMessages())];
         _costs = new StatementCosts?[reactors.Count];
     }
 
@@ -70,6 +72,9 @@ internal sealed class SessionHost
 
     /// <summary>Made on first use, as it is large and few clients share a name.</summary>
     internal SharedWrites SharedWrites => LazyInitializer.EnsureInitialized(ref field, () => new SharedWrites());
+
+    /// <summary>The encoded parameters for new clients on this reactor. Only there.</summary>
+    internal WelcomeMessages WelcomeOn(Reactor reactor) => _welcomes[reactor.Index];
 
     internal DrainedAddresses Draining { get; } = new();
 
@@ -202,7 +207,7 @@ internal sealed class SessionHost
 
     /// <summary>The reason to disconnect a client before its next transaction; null if it may stay.</summary>
     internal StopRequest? SendingAwayOf(ClientSession session) =>
-        Draining.Covers(session.Connection.LocalEndPoint) ? StopRequest.AddressLeaves
+        !Draining.IsEmpty && Draining.Covers(session.Connection.LocalEndPoint) ? StopRequest.AddressLeaves
         : session.ToClient.IsMisled ? s_demoted
         : null;
 

@@ -25,7 +25,7 @@ internal ref struct ScramText(ReadOnlySpan<byte> message)
 
     /// <summary>RFC 5802's <c>printable</c>: visible ASCII but no comma.</summary>
     public static bool IsPrintable(string value) =>
-        value.Length > 0 && value.All(c => c is > ' ' and <= '~' and not ',');
+        value.Length > 0 && !value.AsSpan().ContainsAnyExceptInRange('!', '~') && !value.Contains(',');
 
     /// <summary>Reads the next attribute, which must have this name.</summary>
     public bool TryTake(char name, out string value) => TryTakeAny(out var found, out value) && found == name;

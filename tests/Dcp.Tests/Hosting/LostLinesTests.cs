@@ -46,6 +46,36 @@ public sealed partial class LostLinesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_lines_of_many_logins_arrive_in_order_without_a_flush()
+    {
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
+        var log = LogOf(logger);
+        string[] clients =
+        [
+            .. Enumerable.Range(0, 500).Select(number => new string('c', number == 100 ? 5000 : number + 1)),
+        ];
+        foreach (var client in clients)
+            log.ClientClosed(client, "done", 0);
+
+        var expected = clients.Select(client => $"{client} closing because: done (age=0s)").ToArray();
+        while (System.IO.File.ReadAllText(File).Count('\n') < expected.Length)
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+        Assert.Equal(expected, Texts(File));
+    }
+
+    [Fact]
+    public void Each_lost_line_of_a_batch_is_counted()
+    {
+        System.IO.File.CreateSymbolicLink(File, "/dev/full");
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
+        for (var i = 0; i < 500; i++)
+            LogOf(logger).ClientClosed("client", "done", 0);
+        logger.Flush();
+
+        Assert.Equal(500, logger.Problems.CountOf(ProblemKind.Log));
+    }
+
+    [Fact]
     public void A_full_disk_is_no_problem_any_more_when_the_log_has_left_it()
     {
         System.IO.File.CreateSymbolicLink(File, "/dev/full");

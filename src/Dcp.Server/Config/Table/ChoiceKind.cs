@@ -19,6 +19,13 @@ internal sealed class ChoiceKind<T>(params (string Word, T Value)[] choices) : V
         return false;
     }
 
-    public override string Format(T value) =>
-        choices.First(c => EqualityComparer<T>.Default.Equals(c.Value, value)).Word;
+    public override string Format(T value)
+    {
+        foreach (var (word, choice) in choices)
+        {
+            if (EqualityComparer<T>.Default.Equals(choice, value))
+                return word;
+        }
+        throw new ArgumentOutOfRangeException(nameof(value));
+    }
 }

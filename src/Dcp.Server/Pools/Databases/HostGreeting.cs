@@ -16,12 +16,25 @@ internal static class HostGreeting
         // Clients get only servers with this role, and wait for one if necessary.
         if (attrs is SessionAttrs.ReadWrite or SessionAttrs.Primary or SessionAttrs.Standby)
             return attrs == SessionAttrs.Standby;
-        Member[] known = [.. (database.Targets?.Members ?? []).Where(member => member.Role is not null)];
-        if (Array.Exists(known, member => member.IsOpen))
-            known = Array.FindAll(known, member => member.IsOpen);
-        var standbys = known.Count(member => member.Role is { InRecovery: true });
-        if (known.Length > 0 && (standbys == 0 || standbys == known.Length))
+        var members = database.Targets?.Members ?? [];
+        var (known, standbys) = Count(members, onlyOpen: true) is { Known: > 0 } open
+            ? open
+            : Count(members, onlyOpen: false);
+        if (known > 0 && (standbys == 0 || standbys == known))
             return standbys > 0;
         return standbys > 0 && attrs == SessionAttrs.PreferStandby ? true : null;
+    }
+
+    /// <summary>Counts the hosts whose role is known, and the standbys among them.</summary>
+    private static (int Known, int Standbys) Count(IReadOnlyList<Member> members, bool onlyOpen)
+    {
+        var (known, standbys) = (0, 0);
+        for (var i = 0; i < members.Count; i++)
+        {
+            if (members[i].Role is { } role && (!onlyOpen || members[i].IsOpen))
+                (known, standbys) = (known + 1, standbys + (role.InRecovery ? 1 : 0));
+        }
+
+        return (known, standbys);
     }
 }

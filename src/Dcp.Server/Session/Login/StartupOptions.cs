@@ -29,11 +29,13 @@ internal static class StartupOptions
         }
 
         var inOptions = written.Count;
-        written.AddRange(
-            parameters.Where(item =>
-                !StartupParameters.IsReserved(item.Key) && !item.Key.StartsWith("_pq_.", StringComparison.Ordinal)
-            )
-        );
+        for (var i = 0; i < parameters.Count; i++)
+        {
+            var name = parameters[i].Key;
+            if (!StartupParameters.IsReserved(name) && !StartupParameters.IsProtocolOption(name))
+                written.Add(parameters[i]);
+        }
+
         for (var i = 0; i < written.Count; i++)
         {
             var (name, value) = written[i];

@@ -74,7 +74,7 @@ public sealed record StartupPacket
         }
         if (!reader.AtEnd)
             return StartupError.BadLayout;
-        packet = new(StartupKind.Startup) { Version = version, Parameters = new(list) };
+        packet = new(StartupKind.Startup) { Version = version, Parameters = new(list.ToArray()) };
         return string.IsNullOrEmpty(packet.Parameters.User) ? StartupError.MissingUser : StartupError.None;
     }
 }

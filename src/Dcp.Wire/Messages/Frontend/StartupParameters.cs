@@ -16,26 +16,40 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
     private readonly KeyValuePair<string, string>[] _list;
 
     public StartupParameters(IEnumerable<KeyValuePair<string, string>> parameters)
+        : this(parameters.ToArray()) { }
+
+    /// <param name="list">Belongs to this object from now on.</param>
+    internal StartupParameters(KeyValuePair<string, string>[] list)
     {
-        _list = [.. parameters];
-        ProtocolOptions =
-        [
-            .. _list
-                .Select(pair => pair.Key)
-                .Where(name => name.StartsWith(ProtocolOptionPrefix, StringComparison.Ordinal)),
-        ];
+        _list = list;
+        List<string>? protocolOptions = null;
+        foreach (var (name, value) in list)
+        {
+            if (name == "user")
+                User = value;
+            else if (name == "database")
+                Database = value;
+            else if (name == "options")
+                Options = value;
+            else if (name == "replication")
+                Replication = value;
+            else if (IsProtocolOption(name))
+                (protocolOptions ??= []).Add(name);
+        }
+        Database = Database is { Length: > 0 } ? Database : User;
+        ProtocolOptions = protocolOptions ?? (IReadOnlyList<string>)[];
     }
 
     public static StartupParameters Empty { get; } = new([]);
 
-    public string? User => Find("user");
+    public string? User { get; }
 
     /// <summary>The requested database, or the user's name if there is none or an empty one.</summary>
-    public string? Database => Find("database") is { Length: > 0 } database ? database : User;
+    public string? Database { get; }
 
-    public string? Options => Find("options");
+    public string? Options { get; }
 
-    public string? Replication => Find("replication");
+    public string? Replication { get; }
 
     /// <summary>
     /// Names that begin with <c>_pq_.</c>. These are options of the protocol, which the server must list in
@@ -49,6 +63,9 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
 
     /// <summary>The name must match exactly.</summary>
     public static bool IsReserved(string name) => name is "user" or "database" or "options" or "replication";
+
+    /// <summary>The name belongs to <see cref="ProtocolOptions"/>.</summary>
+    public static bool IsProtocolOption(string name) => name.StartsWith(ProtocolOptionPrefix, StringComparison.Ordinal);
 
     /// <summary>Both names are those of the same parameter.</summary>
     public static bool SameName(string left, string right) =>

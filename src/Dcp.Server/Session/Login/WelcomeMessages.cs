@@ -1,0 +1,100 @@
+using System.Buffers;
+using System.Globalization;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Table;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Sends the ParameterStatus messages of a login. There are about twenty, and the clients of an application get the
+/// same ones, so the last few sets stay encoded. One for each reactor.
+/// </summary>
+internal sealed class WelcomeMessages
+{
+    private readonly Encoded?[] _recent = new Encoded?[8];
+    private int _next;
+
+    internal void Write(ClientSession session, in WelcomeValues values)
+    {
+        var encoded = Find(values);
+        session.Connection.Write(encoded.Bytes.WrittenSpan);
+        (session.ToClient.ReportedSuperuser, session.ToClient.IsReportedStandby) = (
+            encoded.Superuser,
+            encoded.IsStandby
+        );
+    }
+
+    private Encoded Find(in WelcomeValues values)
+    {
+        foreach (var known in _recent)
+        {
+            if (known is not null && known.Values.IsSameAs(values))
+                return known;
+        }
+
+        _next = (_next + 1) % _recent.Length;
+        var bytes = _recent[_next]?.Bytes ?? new ArrayBufferWriter<byte>();
+
+        // If a value cannot be encoded, no entry may be left with half of the messages.
+        _recent[_next] = null;
+        return _recent[_next] = Encode(values, bytes);
+    }
+
+    private static Encoded Encode(in WelcomeValues values, ArrayBufferWriter<byte> bytes)
+    {
+        bytes.ResetWrittenCount();
+        var (superuser, isStandby) = ((string?)null, false);
+        foreach (var (name, usual) in values.Reported)
+        {
+            if (name is ParameterValues.PoolerVersion or ParameterValues.PoolerMode or ParameterValues.PoolerStatements)
+                continue;
+            var value = name switch
+            {
+                ParameterValues.Superuser => superuser = values.Superuser ?? usual,
+                TargetRole.Recovery when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
+                _ => values.Parameters[name] ?? usual,
+            };
+            isStandby |= name == TargetRole.Recovery && value == "on";
+            BackendMessages.WriteParameterStatus(bytes, name, value);
+        }
+
+        // These tell drivers that there is a pooler, and which of their features it supports.
+        var statements = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersion, PeerVersion.Number);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMode, Kinds.PoolMode.Format(values.Mode));
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerStatements, statements);
+        return new Encoded(values, bytes, superuser, isStandby);
+    }
+
+    private sealed record Encoded(
+        WelcomeValues Values,
+        ArrayBufferWriter<byte> Bytes,
+        string? Superuser,
+        bool IsStandby
+    );
+}
+
+/// <summary>The values from which <see cref="WelcomeMessages"/> are made.</summary>
+/// <param name="Reported">The parameters that servers report, in their order. The list does not change.</param>
+/// <param name="Parameters">The client's own values, which take precedence.</param>
+/// <param name="Superuser">The value of is_superuser; null for the reported one.</param>
+/// <param name="InRecovery">The value of in_hot_standby; null for the reported one.</param>
+/// <param name="MaxStatements">The value of max_prepared_statements.</param>
+internal readonly record struct WelcomeValues(
+    IReadOnlyList<KeyValuePair<string, string>> Reported,
+    ParameterValues Parameters,
+    string? Superuser,
+    bool? InRecovery,
+    PoolMode Mode,
+    int MaxStatements
+)
+{
+    internal bool IsSameAs(in WelcomeValues other) =>
+        ReferenceEquals(Parameters, other.Parameters)
+        && ReferenceEquals(Reported, other.Reported)
+        && (Superuser, InRecovery, Mode, MaxStatements)
+            == (other.Superuser, other.InRecovery, other.Mode, other.MaxStatements);
+}
