@@ -29,6 +29,12 @@ internal sealed class ClientStatement(
     /// <summary>The <see cref="LogicalClock"/> before which a server's copy is too old.</summary>
     internal long PreparedAt { get; set; }
 
+    /// <summary>The number of the request that prepared it; null if another process received that.</summary>
+    internal int? PreparedIn { get; init; }
+
+    /// <summary>A later request has tried to prepare the name again. It must fail again if it is retried.</summary>
+    internal bool IsDuplicated { get; set; }
+
     internal ParseDependencies Dependencies { get; set; }
 
     /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>

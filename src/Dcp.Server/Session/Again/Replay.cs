@@ -88,7 +88,7 @@ internal static class Replay
                 if (server is not null)
                     StatementLoans.Close(server, head.Name);
             }
-            else if (statements.Mine.Find(head.Name) is { } named)
+            else if (statements.Mine.Find(head.Name) is { IsDuplicated: false } named)
             {
                 statements.Mine.Remove(named);
             }

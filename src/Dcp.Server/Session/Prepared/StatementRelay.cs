@@ -231,8 +231,9 @@ internal sealed class StatementRelay(ClientSession session)
     {
         session.Counters.ClientParses++;
         var named = Scope.Prepare(Mine, name, afterName);
-        if (Mine.Find(name) is not null)
+        if (Mine.Find(name) is { } earlier)
         {
+            earlier.IsDuplicated |= earlier.PreparedIn != named.PreparedIn;
             ParseAgain(server, named, afterName);
             return;
         }

@@ -57,6 +57,7 @@ internal sealed class StatementScope(ClientSession session)
         var statement = Intern(body, dependencies);
         return new ClientStatement(mine, name.ToArray(), statement, rules)
         {
+            PreparedIn = session.Lease.Answers,
             Dependencies = dependencies,
             ParsedWith = settings,
             RunsWith = settings,
