@@ -13,6 +13,8 @@ internal sealed partial class Pool
 
     private const string Name = "application_name";
 
+    internal const string ConfigurationChanged = "database configuration changed";
+
     private readonly ConcurrentDictionary<string, ParameterValues> _remembered = new();
     private readonly RequestedParameters?[] _lately = new RequestedParameters?[16];
     private int _nextLately;
@@ -27,8 +29,12 @@ internal sealed partial class Pool
     /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
     internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
 
-    /// <summary>Custom settings for which a server's loaded library has rejected a client's value. Any thread.</summary>
+    /// <summary>
+    /// Custom settings for which a server's loaded library has rejected a client's value. Any thread.
+    /// </summary>
     internal ParameterValues Rejected { get; set; } = ParameterValues.Empty;
+
+    internal OutdatedDefaults OutdatedDefaults { get; } = new();
 
     /// <summary>Null until a client has asked for a sequence value in a later transaction. Any thread.</summary>
     internal SequenceReaders? SequenceReaders { get; set; }
@@ -40,7 +46,7 @@ internal sealed partial class Pool
     internal void Reconnect()
     {
         ForgetWelcome();
-        CloseAll("database configuration changed");
+        CloseAll(ConfigurationChanged);
     }
 
     /// <summary>
@@ -75,7 +81,9 @@ internal sealed partial class Pool
         ForgetRequests();
     }
 
-    /// <summary>The session of a client with these startup parameters; null if a server has to try them. Any thread.</summary>
+    /// <summary>
+    /// The session of a client with these startup parameters; null if a server has to try them. Any thread.
+    /// </summary>
     /// <param name="requested">The startup parameters other than user and database.</param>
     internal RequestedParameters? FindWelcome(IReadOnlyList<KeyValuePair<string, string>> requested)
     {

@@ -85,8 +85,8 @@ internal sealed class ServerLists(int reactors)
     internal PooledServer? IdleOn(int reactor, bool first) => first ? _idle[reactor].First : _idle[reactor].Last;
 
     /// <summary>
-    /// An idle server on the client's reactor, or null: the preferred one, or the last one to become idle, unless one of the few before it
-    /// has the client's parameters and it has not.
+    /// An idle server on the client's reactor, or null: the preferred one, or the last one to become idle, unless one
+    /// of the few before it has the client's parameters and it has not.
     /// </summary>
     internal PooledServer? IdleFor(Waiter client)
     {

@@ -28,7 +28,9 @@ internal sealed record TakenClient
 
     internal required ParameterValues Parameters { get; init; }
 
-    /// <summary>The names of the parameters that the client has chosen; null if the other process does not tell.</summary>
+    /// <summary>
+    /// The names of the parameters that the client has chosen; null if the other process does not tell.
+    /// </summary>
     internal IReadOnlyList<string>? Chosen { get; init; }
 
     /// <summary>The custom settings that the client has used.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Wire;
 
 namespace Dcp.Server.Sql;
 
@@ -14,6 +15,11 @@ internal sealed record PreparedText(
     bool IsPortable
 )
 {
+    /// <summary>
+    /// The reason why the last server could not prepare the statement again, such as a missing table.
+    /// </summary>
+    internal ErrorFields? Error { get; set; }
+
     /// <param name="listed">The text from pg_prepared_statements, which is the whole query that contained the
     /// PREPARE.</param>
     /// <param name="isUnsure">The database may have read its literals with other settings.</param>

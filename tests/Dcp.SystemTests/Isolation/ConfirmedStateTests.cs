@@ -146,6 +146,24 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         );
 
     [Theory]
+    [InlineData("app.tenant", "''")]
+    [InlineData("work_mem", "'6MB'")]
+    public Task A_local_reset_of_a_startup_parameter_ends_with_its_transaction(string name, string value) =>
+        RunAsync(
+            $"""
+            a logs in with -c app.tenant=acme -c work_mem=5MB
+            a: set {name} = {value}; set local {name} to default
+            a: show {name}
+            a: begin
+            a: set local {name} to default
+            a: show {name}
+            a: commit
+            b: select count(*) from pg_prepared_statements
+            a: select current_setting('{name}'), count(*) from pg_prepared_statements
+            """
+        );
+
+    [Theory]
     [InlineData("SELECT pg_advisory_unlock_all()")]
     [InlineData("DEALLOCATE ALL")]
     [InlineData("RESET ALL")]

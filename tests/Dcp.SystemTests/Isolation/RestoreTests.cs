@@ -190,6 +190,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
             """
             a: create table notes(n int); prepare notes as table notes
             b: drop table notes
+            a: execute notes
             a: prepare other as select 1
             b: create table notes as select 1 as n
             a: execute notes

@@ -7,8 +7,8 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>
 /// Runs a script of several clients directly and through dcp, each in a new database, and compares all answers. A line
 /// is <c>NAME: SQL</c>, <c>NAME logs in with OPTIONS</c> or <c>NAME disconnects</c>. A client logs in with its first
-/// line. <c>root</c> is a superuser, and <c>admin</c> one that bypasses dcp. <c>$db</c> is the database's name, which also keeps roles apart.
-/// Statements that are joined by <c>»</c> form one batch of the extended protocol.
+/// line. <c>root</c> is a superuser, and <c>admin</c> one that bypasses dcp. <c>$db</c> is the database's name, which
+/// also keeps roles apart. Statements that are joined by <c>»</c> form one batch of the extended protocol.
 /// </summary>
 internal sealed class Scenario(PostgresServer server, int port, string database) : IDisposable
 {

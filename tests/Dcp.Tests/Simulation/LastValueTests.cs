@@ -2,7 +2,9 @@ using Dcp.Server.Session;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>A client keeps its server between a write and lastval, but only where applications have asked for it.</summary>
+/// <summary>
+/// A client keeps its server between a write and lastval, but only where applications have asked for it.
+/// </summary>
 public sealed class LastValueTests
 {
     private const string Write = "update orders 0",

@@ -188,6 +188,24 @@ public sealed class ParameterTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_server_with_a_new_default_replaces_those_with_the_old_one()
+    {
+        await using var world = World.Start("default_pool_size = 3\nserver_round_robin = 1");
+        var (one, two) = (world.Login(), world.Login());
+        one.Ask("begin");
+        world.Database.Defaults["TimeZone"] = "Asia/Tokyo";
+        Assert.Equal("Asia/Tokyo", two.Ask("show TimeZone").Row);
+        Assert.Equal("UTC", one.Ask("show TimeZone").Row);
+        one.Ask("commit");
+
+        Assert.All((SimClient[])[one, two, two, one], client =>
+            Assert.Equal("Asia/Tokyo", client.Ask("show TimeZone").Row)
+        );
+        Assert.Equal(2, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData("DateStyle", "German", "German")]
     // A client has already encoded and escaped its request by these.

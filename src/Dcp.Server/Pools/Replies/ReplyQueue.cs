@@ -79,7 +79,9 @@ internal sealed partial class ReplyQueue
     /// <summary>The server ignores all requests until the next Sync, or until the end of a COPY.</summary>
     internal bool IsIgnoring => _skipping || _copyingIn;
 
-    /// <summary>A query follows messages of a batch without a Sync. If one of them fails, the server skips it.</summary>
+    /// <summary>
+    /// A query follows messages of a batch without a Sync. If one of them fails, the server skips it.
+    /// </summary>
     internal bool MaySkipQuery =>
         _marks.LastStep >= _first && _marks.Sync < _marks.LastStep && _marks.LastEnd > _marks.LastStep;
 

@@ -12,7 +12,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class Audit
 {
-    /// <summary>An audit costs the database as much as 50 small queries, so the pools of a large fleet take turns.</summary>
+    /// <summary>
+    /// An audit costs the database as much as 50 small queries, so the pools of a large fleet take turns.
+    /// </summary>
     private const int MaxAuditsPerDelay = 10;
 
     /// <param name="pools">The number of pools in the process.</param>

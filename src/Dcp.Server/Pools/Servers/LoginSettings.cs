@@ -1,6 +1,5 @@
 using System.Text;
 using Dcp.Server.Sql;
-using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
@@ -64,10 +63,7 @@ internal static class LoginSettings
         return server.IsUsable && answer.Error?.IsFatal != true;
     }
 
-    private static bool SupportsTriggers(ServerConnection server)
-    {
-        var version = server.WelcomeValue("server_version").AsSpan();
-        var digits = version.IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? version[..end] : version;
-        return !server.IsCockroach && int.TryParse(digits, out var major) && major >= FirstVersionWithTriggers;
-    }
+    private static bool SupportsTriggers(ServerConnection server) =>
+        !server.IsCockroach
+        && CatalogueReader.MajorVersion(server.WelcomeValue("server_version") ?? "") >= FirstVersionWithTriggers;
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 
 namespace Dcp.Server.Pools;
@@ -16,6 +17,8 @@ internal sealed class SequenceReaders
     private const int IdlePenalty = 8;
     private const int MaxWrites = 1000;
 
+    private static readonly SearchValues<byte> s_valueStarts = SearchValues.Create("('=0123456789\0"u8);
+
     private readonly ConcurrentDictionary<int, Write> _writes = new();
 
     /// <summary>
@@ -24,7 +27,7 @@ internal sealed class SequenceReaders
     internal static int KeyOf(ReadOnlySpan<byte> sql)
     {
         HashCode hash = new();
-        hash.AddBytes(sql.IndexOfAny("('=0123456789\0"u8) is >= 0 and var end ? sql[..end] : sql);
+        hash.AddBytes(sql.IndexOfAny(s_valueStarts) is >= 0 and var end ? sql[..end] : sql);
         return hash.ToHashCode() | 1;
     }
 

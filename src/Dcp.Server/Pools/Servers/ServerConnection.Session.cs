@@ -63,8 +63,13 @@ internal sealed partial class ServerConnection
     internal void Accepted()
     {
         // If the login began before the host or login changed, this may be a server of another database.
-        if (Startup is null && CloseNeeded is null)
-            Pool.Learn(this);
+        if (Startup is not null || CloseNeeded is not null)
+            return;
+
+        if (!HasServed && Member is not null)
+            Pool.OutdatedDefaults.Check(this, Member);
+
+        Pool.Learn(this);
     }
 
     /// <summary>Notes that the session has no state of any client any more, except for sequence values.</summary>

@@ -179,7 +179,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         EndPoint = endPoint;
     }
 
-    /// <summary>Notes that the server comes from another process, with its age and these <see cref="Parameters"/>.</summary>
+    /// <summary>
+    /// Notes that the server comes from another process, with its age and these <see cref="Parameters"/>.
+    /// </summary>
     internal void TakenOver(TimeSpan age, ParameterValues parameters)
     {
         ConnectedAt -= Reactor.ToTicks(age);

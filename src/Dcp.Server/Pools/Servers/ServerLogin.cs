@@ -1,9 +1,7 @@
 using System.Net;
-using System.Text;
 using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
-using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;

@@ -9,7 +9,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class SettingDefaults(ServerConnection server)
 {
-    /// <summary>Returns the default without a lasting change, except that a custom name is defined afterwards.</summary>
+    /// <summary>
+    /// Returns the default without a lasting change, except that a custom name is defined afterwards.
+    /// </summary>
     internal const string Query = "SELECT pg_catalog.set_config($1,NULL,true)";
 
     private Dictionary<string, string?>? _queried;

@@ -10,7 +10,12 @@ namespace Dcp.Server.Pools;
 
 /// <summary>One of the statements that restore a session.</summary>
 /// <param name="Sql">The text; null for the statement that sets <paramref name="Name"/>.</param>
-internal readonly record struct RestoreStep(string? Sql, string? Name = null, string? Value = null);
+internal readonly record struct RestoreStep(
+    string? Sql,
+    string? Name = null,
+    string? Value = null,
+    bool IsLocal = false
+);
 
 /// <summary>
 /// Writes the statements that change a server's settings, for a <c>Prelude</c> or in a round trip of their own. Values
@@ -24,10 +29,9 @@ internal static class SettingsRestore
     /// <summary>The value may be long, so it is not returned.</summary>
     internal const string SetConfigSql = "SELECT pg_catalog.set_config($1,$2,false) IS NULL";
 
-    private static readonly RestoreStep s_asLogin = new(
-        "SELECT pg_catalog.set_config('role','none',true)",
-        SettingNames.Role
-    );
+    private const string SetLocalSql = "SELECT pg_catalog.set_config($1,$2,true) IS NULL";
+
+    private static readonly RestoreStep s_asLogin = new(null, SettingNames.Role, SettingNames.NoRole, IsLocal: true);
 
     /// <summary>The statement that sets a value, for servers that keep it prepared.</summary>
     internal static Statement SetConfig { get; } =
@@ -97,10 +101,10 @@ internal static class SettingsRestore
     internal static void Write(ServerConnection server, in RestoreStep step, bool mayKeep = false)
     {
         var output = server.Connection!;
-        var name = step.Sql is null && mayKeep ? SetConfig.ServerName : [];
+        var name = step is { Sql: null, IsLocal: false } && mayKeep ? SetConfig.ServerName : [];
         if (name.Length == 0)
         {
-            FrontendMessages.WriteParse(output, "", step.Sql ?? SetConfigSql);
+            FrontendMessages.WriteParse(output, "", step.Sql ?? (step.IsLocal ? SetLocalSql : SetConfigSql));
         }
         else if (!server.Statements.Use(SetConfig))
         {
@@ -149,23 +153,32 @@ internal static class SettingsRestore
     }
 
     /// <summary>The same with the privileges of the login, whichever role the session has at the moment.</summary>
-    internal static async Task<ErrorFields?> SetAsLoginAsync(ServerConnection server, ParameterValues values)
+    /// <param name="isLocal">Selects the values that only hold until the end of the transaction.</param>
+    internal static async Task<ErrorFields?> SetAsLoginAsync(
+        ServerConnection server,
+        ParameterValues values,
+        Predicate<string> isLocal
+    )
     {
-        var names = server.Pool.Database.Effects.Names;
-        if (!values.Names.Any(names.NeedsPrivilege))
-            return await SetAsync(server, values);
-
-        var role = await ServerQuery.AskAsync(server, "SELECT pg_catalog.current_setting('role')");
-        if (role.Value is null)
-            return role.Error ?? server.Loss;
-
-        // Local changes leave the role that the session has after its transaction as it is.
         List<RestoreStep> steps = [];
-        Plan(names, ParameterValues.Empty, values, steps);
-        if (!values.HasRole)
-            steps.Add(new($"SELECT pg_catalog.set_config('role',{Quote.Text(role.Value)},true)"));
+        Plan(server.Pool.Database.Effects.Names, ParameterValues.Empty, values, steps);
+        if (steps.Contains(s_asLogin) && !values.HasRole)
+        {
+            var role = await ServerQuery.AskAsync(server, "SELECT pg_catalog.current_setting('role')");
+            if (role.Value is null)
+                return role.Error ?? server.Loss;
 
-        return (await RunAsync(server, steps)).Error;
+            steps.Add(new(null, SettingNames.Role, role.Value, IsLocal: true));
+        }
+
+        return (
+            await RunAsync(
+                server,
+                steps.ConvertAll(step =>
+                    step is { Sql: null } && isLocal(step.Name!) ? step with { IsLocal = true } : step
+                )
+            )
+        ).Error;
     }
 
     private static async Task<(ErrorFields? Error, RestoreStep? Failed)> RunAsync(

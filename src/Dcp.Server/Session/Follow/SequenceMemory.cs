@@ -193,7 +193,9 @@ internal struct SequenceMemory
     /// <summary>No other client has written on the server of the client's last write.</summary>
     private readonly bool HasOwnNumbers(ClientSession session) => !_isDiscarded && _drawnOn?.LastWriter == session.Id;
 
-    /// <summary>The client can exchange this server for the one with its numbers. It tries once for each write.</summary>
+    /// <summary>
+    /// The client can exchange this server for the one with its numbers. It tries once for each write.
+    /// </summary>
     private readonly bool MayReturn(ClientSession session, ServerConnection server) =>
         server != _drawnOn
         && HasOwnNumbers(session)

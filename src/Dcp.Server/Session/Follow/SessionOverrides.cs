@@ -40,7 +40,9 @@ internal static class SessionOverrides
         return values.Matches(session.Overrides) ? session.Overrides : values;
     }
 
-    /// <summary>The overrides after the ledger's changes, with the values that the server was asked for by name.</summary>
+    /// <summary>
+    /// The overrides after the ledger's changes, with the values that the server was asked for by name.
+    /// </summary>
     internal static async ValueTask<ParameterValues> OfLedgerAsync(
         ClientSession session,
         ServerConnection server,

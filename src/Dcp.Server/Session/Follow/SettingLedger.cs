@@ -57,7 +57,9 @@ internal sealed class SettingLedger
     /// <summary>A statement or its code may have set this setting.</summary>
     internal bool MaySet(string name) => _entries.Exists(entry => entry.Sets(name));
 
-    /// <summary>A statement of the client itself sets this setting, with the privileges that the session had before.</summary>
+    /// <summary>
+    /// A statement of the client itself sets this setting, with the privileges that the session had before.
+    /// </summary>
     internal bool SetsDirectly(string name) =>
         !ChangesRole && _entries.FindLast(entry => entry.Sets(name)) is { IsDirect: true };
 
@@ -173,7 +175,9 @@ internal sealed class SettingLedger
         return values;
     }
 
-    /// <summary>The entries' block was rolled back, on a database that undoes settings then. CockroachDB does not.</summary>
+    /// <summary>
+    /// The entries' block was rolled back, on a database that undoes settings then. CockroachDB does not.
+    /// </summary>
     private bool IsUndone(ServerConnection server) =>
         !_isOutsideBlock
         && (_heard & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack

@@ -33,6 +33,11 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     /// </summary>
     private HashSet<string>? _reset;
 
+    /// <summary>
+    /// The parameters whose last change is a SET LOCAL … TO DEFAULT, which ends with the transaction.
+    /// </summary>
+    private HashSet<string>? _resetLocally;
+
     /// <summary>The client's prepared statements that may reset a parameter or set an unlisted one, by name.</summary>
     private Dictionary<string, TextFacts>? _prepared;
 
@@ -82,7 +87,8 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
     /// null if the query can be sent as it is.
     /// </summary>
-    /// <param name="names">Settings that need a privilege are left for afterwards, because the role may lack it.</param>
+    /// <param name="names">Settings that need a privilege are left for afterwards, because the role may lack
+    /// it.</param>
     internal RestoringText? Reworded(ReadOnlySpan<byte> sql, in TextFacts facts, KnownNames names) =>
         facts.MayReset && !facts.Has(TextTraits.Answerable)
             ? RestoringText.Of(sql, values.Where(name => !names.NeedsPrivilege(name)))
@@ -159,7 +165,9 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
 
     /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
     internal bool IsLost(ServerConnection server, string name, string value) =>
-        MayHaveReset(name) && (server.Defaults[name] ?? value) == value;
+        MayHaveReset(name)
+        && (server.Replies.Status != TransactionStatus.Idle || _resetLocally?.Contains(name) != true)
+        && (server.Defaults[name] ?? value) == value;
 
     /// <summary>The parameters can be set on the server now.</summary>
     internal bool CanGive(ServerConnection server) =>
@@ -192,7 +200,10 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
             );
         }
 
-        error ??= await SettingsRestore.SetAsLoginAsync(server, lost);
+        var isInBlock = server.Replies.Status != TransactionStatus.Idle;
+        error ??= await SettingsRestore.SetAsLoginAsync(server, lost, name =>
+            isInBlock && _resetLocally?.Contains(name) == true
+        );
         // The server has them now, which no statement of the client shows.
         if (lost.Count > 0)
             session.FollowedState?.Ledger?.Doubt();
@@ -209,6 +220,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
         AreLost = _areAllLost = false;
         _onlyLost = null;
         _reset?.Clear();
+        _resetLocally?.Clear();
     }
 
     private static bool MayReset(in TextFacts facts) => facts.MayReset || facts.CodeMayReset;
@@ -228,6 +240,16 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     {
         // Any change of the session's user changes its role.
         var name = step.Name.Text is { } given && ParameterValues.IsRole(given) ? SettingNames.Role : step.Name.Text;
+        if (
+            name is not null
+            && step is { Kind: StepKind.Reset, IsLocal.Text: "true" }
+            && Has(name)
+            && _reset?.Contains(name) != true
+        )
+            (_resetLocally ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
+        else if (step.Kind is StepKind.Reset or StepKind.ResetAll or StepKind.DiscardAll)
+            _resetLocally?.RemoveWhere(other => name is null || SettingNames.Is(other, name));
+
         if (name is not null && step is { Kind: StepKind.Reset, IsUncertain: true })
             ResetsSilently(name);
         else if (name is not null && step.Kind == StepKind.Reset)

@@ -73,33 +73,8 @@ internal static class StateQuery
     {
         var server = session.Lease.Server!;
         var state = session.FollowedState!;
-        var plan = PlanOf(session, server);
+        var (plan, answer, error) = await QueryAsync(session, server);
         var about = plan.About;
-
-        // Unknown code may have deallocated all statements. Only a question that was prepared before it would show that.
-        if (
-            (state.Seen & StateEffects.Unknown) != 0
-            && plan is { IsPrepared: true, Question: { } probe }
-            && !server.Statements.Has(probe.Statement)
-        )
-            server.Statements.Doubt();
-
-        var (answer, error) = (new StateAnswer([]), (ErrorFields?)null);
-        if (session.Lease.TakeAnswerTo(plan.Question) is { } early)
-        {
-            session.Counters.StateQuestions++;
-            state.Cost?.Asked();
-            answer = early;
-        }
-        else if (plan.Question is not null || session.Lease.AskedAhead is not null || session.Subscription is not null)
-        {
-            server.Notified = Listening.Reader(session, isNew: true);
-            (answer, error) = await AskAsync(session, server, plan);
-        }
-
-        if (error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false })
-            (plan, answer, error) = await WithNewNamesAsync(session, server, plan, answer);
-
         if (
             error is null
             && answer.Fingerprint is { } hash
@@ -140,6 +115,40 @@ internal static class StateQuery
             return await DropAsync(session, server);
 
         return !state.IsPinned || IsPrepared(session, server) || await Prepare.RunAsync(session);
+    }
+
+    /// <summary>Asks the server what is not known, unless it has answered that with the client's request.</summary>
+    private static async ValueTask<(Plan, StateAnswer, ErrorFields?)> QueryAsync(
+        ClientSession session,
+        ServerConnection server
+    )
+    {
+        var state = session.FollowedState!;
+        var plan = PlanOf(session, server);
+
+        // Unknown code may have deallocated all statements. Only a question that was prepared before would show that.
+        if (
+            (state.Seen & StateEffects.Unknown) != 0
+            && plan is { IsPrepared: true, Question: { } probe }
+            && !server.Statements.Has(probe.Statement)
+        )
+            server.Statements.Doubt();
+
+        if (session.Lease.TakeAnswerTo(plan.Question) is { } early)
+        {
+            session.Counters.StateQuestions++;
+            state.Cost?.Asked();
+            return (plan, early, null);
+        }
+
+        if (plan.Question is null && session.Lease.AskedAhead is null && session.Subscription is null)
+            return (plan, new StateAnswer([]), null);
+
+        server.Notified = Listening.Reader(session, isNew: true);
+        var (answer, error) = await AskAsync(session, server, plan);
+        return error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false }
+            ? await WithNewNamesAsync(session, server, plan, answer)
+            : (plan, answer, error);
     }
 
     /// <summary>Asks again if functions that dcp has not read name further custom settings.</summary>

@@ -1,10 +1,6 @@
-using System.Globalization;
-using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
 using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
-using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -175,28 +171,9 @@ internal static class Welcome
     {
         var client = session.Connection;
         BackendMessages.WriteAuthenticationOk(client);
-        foreach (var (name, value) in reported)
-        {
-            if (name is ParameterValues.PoolerVersion or ParameterValues.PoolerMode or ParameterValues.PoolerStatements)
-                continue;
-            var isSuperuser = name == ParameterValues.Superuser;
-            var told = isSuperuser ? superuser ?? value : parameters[name] ?? value;
-            if (isSuperuser)
-                session.ToClient.ReportedSuperuser = told;
-            if (name == TargetRole.Recovery)
-            {
-                told = inRecovery is { } isStandby
-                    ? isStandby
-                        ? "on"
-                        : "off"
-                    : told;
-                session.ToClient.IsReportedStandby = told == "on";
-            }
-
-            BackendMessages.WriteParameterStatus(client, name, told);
-        }
-
-        WritePooler(session);
+        var statements = session.Host.Settings.MaxPreparedStatements;
+        WelcomeValues values = new(reported, parameters, superuser, inRecovery, session.Mode, statements);
+        session.Host.WelcomeOn(session.Reactor).Write(session, values);
         session.Host.CancelKeys.Give(session, process);
         if (session.Host.Settings.LoginNotifyMessage is { Length: > 0 } message)
         {
@@ -207,15 +184,5 @@ internal static class Welcome
         }
 
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
-    }
-
-    /// <summary>Tells drivers that there is a pooler, and which of their features it supports.</summary>
-    private static void WritePooler(ClientSession session)
-    {
-        var client = session.Connection;
-        var statements = session.Host.Settings.MaxPreparedStatements.ToString(CultureInfo.InvariantCulture);
-        BackendMessages.WriteParameterStatus(client, ParameterValues.PoolerVersion, PeerVersion.Number);
-        BackendMessages.WriteParameterStatus(client, ParameterValues.PoolerMode, Kinds.PoolMode.Format(session.Mode));
-        BackendMessages.WriteParameterStatus(client, ParameterValues.PoolerStatements, statements);
     }
 }

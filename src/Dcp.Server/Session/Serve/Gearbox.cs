@@ -255,6 +255,9 @@ internal sealed class Gearbox(ClientSession session)
         var effects = session.FollowedState is null ? StateEffects.None : facts.All;
         RecallsNumber = session.Lease.Sequences.Wants(session, server, effects);
         ListsStatements = StatementView.Wants(session, server, effects);
+        if ((effects & StateEffects.Lists) != 0)
+            session.Lease.Prelude?.LeavesNoStatement = true;
+
         NamesClients = NamedClients.Wants(server, type, body, facts.Has(TextTraits.Signals), ref _naming);
         NeedsNewServer =
             server.HasUsedTemporary

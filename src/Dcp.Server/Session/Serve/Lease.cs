@@ -22,7 +22,9 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal const int MostLost = 5;
 
-    /// <summary>The same for servers that earlier clients have made useless for it, which a whole pool may be.</summary>
+    /// <summary>
+    /// The same for servers that earlier clients have made useless for it, which a whole pool may be.
+    /// </summary>
     internal const int MaxSpoiled = 100;
 
     /// <summary>

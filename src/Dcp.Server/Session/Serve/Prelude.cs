@@ -43,6 +43,9 @@ internal sealed class Prelude
     /// </summary>
     internal int Taken { get; private set; }
 
+    /// <summary>The request reads pg_prepared_statements, which must not show one of dcp's own.</summary>
+    internal bool LeavesNoStatement { get; set; }
+
     /// <summary>A prelude can do all that this server needs before the client's next request.</summary>
     internal static bool Fits(ClientSession session, ServerConnection server)
     {
@@ -85,7 +88,7 @@ internal sealed class Prelude
         Plan(server, steps);
         _session.Counters.Restores += wanted.Matches(before) ? 0 : 1;
         var reports = (server.Dirt & Dirt.Settings) != 0;
-        foreach (var (sql, name, _) in steps)
+        foreach (var (sql, name, _, _) in steps)
         {
             reports |= name is null
                 ? sql == SettingsRestore.ResetAll
@@ -96,7 +99,10 @@ internal sealed class Prelude
         }
 
         // A function may have deallocated dcp's own statement, and a stranger may have replaced it.
-        var mayKeep = (server.Dirt & Dirt.Settings) == 0 && _session.Host.Settings.MaxPreparedStatements > 0;
+        var mayKeep =
+            (server.Dirt & Dirt.Settings) == 0
+            && !LeavesNoStatement
+            && _session.Host.Settings.MaxPreparedStatements > 0;
         var joins = mayJoin && !reports;
         if (!joins)
             Write(server, new(server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN"));
@@ -170,7 +176,7 @@ internal sealed class Prelude
             ArrayPool<byte>.Shared.Return(_request);
         }
 
-        _request = null;
+        (_request, LeavesNoStatement) = (null, false);
         _session.Lease.Prelude = null;
     }
 
@@ -192,7 +198,9 @@ internal sealed class Prelude
         return false;
     }
 
-    /// <summary>A failed prelude costs its server, while <see cref="Prepare"/> can drop the value and continue.</summary>
+    /// <summary>
+    /// A failed prelude costs its server, while <see cref="Prepare"/> can drop the value and continue.
+    /// </summary>
     private static bool MayBeRejected(Pool pool, ParameterValues wanted)
     {
         foreach (var (name, value) in pool.Rejected.Items)

@@ -245,6 +245,14 @@ internal static class Prepare
                 prepared.Add(text with { PreparedAt = LogicalClock.Next() });
             else if (!server.IsUsable)
                 return refusal;
+            else
+                text.Error = ErrorFields.Create(
+                    "ERROR",
+                    refusal.SqlState,
+                    refusal.Message,
+                    refusal.Detail,
+                    refusal.Hint
+                );
         }
 
         server.Prepared = PreparedTexts.Of(prepared);

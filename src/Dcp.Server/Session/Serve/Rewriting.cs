@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -33,7 +34,8 @@ internal static class Rewriting
         in TextFacts facts
     ) =>
         (session.Reads is { } reads ? StandbyGuard.RefusalOf(reads, server, sql, facts) : null)
-        ?? session.FollowedState?.RefusalOf(server, facts);
+        ?? session.FollowedState?.RefusalOf(server, facts)
+        ?? ErrorOfMissing(session, server, facts);
 
     /// <summary>The request in front may be sent in a changed form.</summary>
     internal static bool MayChange(ClientSession session, ServerConnection server)
@@ -100,6 +102,25 @@ internal static class Rewriting
         session.Lease.QueryStarted();
         server.Connection!.Flush();
         return true;
+    }
+
+    /// <summary>
+    /// The error for an EXECUTE of a statement that this server could not prepare. The client still has it, so it gets
+    /// the reason instead of "does not exist".
+    /// </summary>
+    private static ErrorFields? ErrorOfMissing(ClientSession session, ServerConnection server, in TextFacts facts)
+    {
+        if (
+            session.Prepared.Count == 0
+            || facts.Mentions is not [{ Prepares: false, Name: var bytes }]
+            || server.Replies.Status == TransactionStatus.Failed
+        )
+            return null;
+
+        var name = Encoding.UTF8.GetString(bytes);
+        var isMissing =
+            server.Prepared.Find(name) is null && ((session.FollowedState?.Seen ?? 0) & StateEffects.Prepares) == 0;
+        return isMissing ? session.Prepared.Find(name)?.Error : null;
     }
 
     /// <summary>The client's names that the text uses; null if the server need not know any of them.</summary>

@@ -90,7 +90,9 @@ internal sealed partial class BuiltIns
             ? context != "user"
             : _contexts.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.Is(name, "seed");
 
-    /// <summary>Every session accepts any value for this custom setting, until a library that defines it is loaded.</summary>
+    /// <summary>
+    /// Every session accepts any value for this custom setting, until a library that defines it is loaded.
+    /// </summary>
     internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contexts.ContainsKey(name);
 
     internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);

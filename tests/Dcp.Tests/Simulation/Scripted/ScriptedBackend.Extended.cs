@@ -1,5 +1,4 @@
 using System.Text;
-using Dcp.Server.Sql;
 using Dcp.Tests.Wire.Messages;
 using Dcp.Wire;
 
@@ -96,15 +95,7 @@ internal sealed partial class ScriptedBackend
 
         if (IsRefused(sql))
             return FailAborted();
-        var number = 1;
-        var isSql = sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal);
-        foreach (var value in bind.Parameters)
-            sql = sql.Replace(
-                $"${number++}",
-                isSql ? Quote.Text(Utf8(value.Bytes)) : Utf8(value.Bytes),
-                StringComparison.Ordinal
-            );
-        _portals[Utf8(bind.Portal)] = sql;
+        _portals[Utf8(bind.Portal)] = ScriptedStatement.Bound(sql, bind);
         ServerMessages.WriteBindComplete(_connection);
         return true;
     }

@@ -1,5 +1,8 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using Dcp.Server.Sql;
+using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
@@ -62,6 +65,19 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         while (sql.Contains($"${count + 1}", StringComparison.Ordinal))
             count++;
         return count;
+    }
+
+    /// <summary>The text with the values of a Bind, which the pooler's own statements need in quotes.</summary>
+    internal static string Bound(string sql, in BindMessage bind)
+    {
+        var (number, quotes) = (1, sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal));
+        foreach (var parameter in bind.Parameters)
+        {
+            var value = Encoding.UTF8.GetString(parameter.Bytes);
+            sql = sql.Replace($"${number++}", quotes ? Quote.Text(value) : value, StringComparison.Ordinal);
+        }
+
+        return sql;
     }
 
     /// <summary>An argument, or nothing where there is none.</summary>

@@ -40,6 +40,8 @@ RESET "search_path"
 ----
 SELECT pg_catalog.set_config($1,$2,false) IS NULL
 ----
+SELECT pg_catalog.set_config($1,$2,true) IS NULL
+----
 SELECT pg_catalog.set_config('TimeZone','Asia/Tokyo',true) AS dcp_restores_0123456789abcdef
 ----
 INSERT INTO events_jsonb (payload, created_at) SELECT u.payload::JSONB, u.created_at FROM unnest($1::TEXT[], $2::TIMESTAMPTZ[]) AS u (payload, created_at) RETURNING id
