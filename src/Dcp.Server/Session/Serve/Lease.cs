@@ -33,6 +33,12 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     private const int RestsPerSecond = 100;
 
+    /// <summary>
+    /// The same for a server that comes straight from its last client. Its time since the last request is mostly the
+    /// round trip, and in a full pool the check would cost a remote database's clients another one.
+    /// </summary>
+    private const int HandoverRestsPerSecond = 4;
+
     private long _queryStartedAt;
     private long _queryAskedAt;
     private bool _hasRested;
@@ -148,7 +154,9 @@ internal sealed class Lease(ClientSession session)
         if (session.ToClient.IsReportedStandby && server.InRecovery == false)
             ReportedParameters.ReportPromotion(session);
         IsUnused = true;
-        _hasRested = (StartedAt - server.QuietSince) * RestsPerSecond >= session.Reactor.Clock.TimestampFrequency;
+        var perSecond =
+            server.HasServed && server.IdleSince < server.QuietSince ? HandoverRestsPerSecond : RestsPerSecond;
+        _hasRested = (StartedAt - server.QuietSince) * perSecond >= session.Reactor.Clock.TimestampFrequency;
     }
 
     /// <summary>Ends the question within the last request. Returns its answer if it is one to this question.</summary>
