@@ -1,4 +1,4 @@
-using Dcp.Server.Session;
+using Dcp.Server.Pools;
 
 namespace Dcp.Tests.Simulation;
 
@@ -107,7 +107,7 @@ public sealed class LastValueTests
         other.Query("show TimeZone");
         world.Run();
         var isKept = other.Answers == 0;
-        world.Advance(SequenceMemory.MaxHold);
+        world.Advance(SequenceReaders.MaxHold);
         Assert.Equal("UTC", other.Take().Row);
         return isKept;
     }

@@ -17,6 +17,10 @@ internal sealed class SequenceReaders
     private const int IdlePenalty = 8;
     private const int MaxWrites = 1000;
 
+    /// <summary>The hold after a write that no read has followed yet, and after one that a read has.</summary>
+    internal static readonly TimeSpan TrialHold = TimeSpan.FromMilliseconds(250),
+        MaxHold = TimeSpan.FromSeconds(1);
+
     private static readonly SearchValues<byte> s_valueStarts = SearchValues.Create("('=0123456789\0"u8);
 
     private readonly ConcurrentDictionary<int, Write> _writes = new();
@@ -33,6 +37,10 @@ internal sealed class SequenceReaders
 
     internal bool Expects(int key) =>
         _writes.TryGetValue(key, out var write) ? write.Credit > 0 : _writes.Count < MaxWrites;
+
+    /// <summary>The longest time for which an idle client keeps its server after this write.</summary>
+    internal TimeSpan HoldOf(int key) =>
+        _writes.TryGetValue(key, out var write) && write.Reads > 0 ? MaxHold : TrialHold;
 
     /// <summary>Notes a write. Returns the number of reads to wait for.</summary>
     internal int Wrote(int key)

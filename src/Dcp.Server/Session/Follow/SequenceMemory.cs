@@ -13,9 +13,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SequenceMemory
 {
-    /// <summary>The longest time for which an idle client keeps its server after a write.</summary>
-    internal static readonly TimeSpan MaxHold = TimeSpan.FromMilliseconds(250);
-
     /// <summary>The server on which the client may last have taken a number; null if there is none.</summary>
     private ServerConnection? _drawnOn;
 
@@ -186,7 +183,7 @@ internal struct SequenceMemory
         )
             return false;
 
-        hold.Timer ??= session.Reactor.Schedule(MaxHold, session.Signal.Set);
+        hold.Timer ??= session.Reactor.Schedule(session.Pool!.SequenceReaders!.HoldOf(hold.Key), session.Signal.Set);
         return true;
     }
 
