@@ -43,6 +43,10 @@ internal sealed class ServerStatements
     internal ServerStatement? Find(Statement statement) =>
         _nodes.TryGetValue(statement, out var node) && !IsInDoubt(node.Value) ? node.Value : null;
 
+    /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
+    internal Statement? Oldest =>
+        _byUse.Where(copy => copy.ParsedAt > 0 && !IsInDoubt(copy)).MinBy(copy => copy.ParsedAt)?.Statement;
+
     /// <summary>Notes a Parse. The caller has closed the statements of <see cref="TryEvict"/> before it.</summary>
     internal ServerStatement Add(Statement statement, long parsedAt = 0)
     {
