@@ -54,6 +54,11 @@ internal struct SequenceMemory
             hold.Timer?.Cancel();
             (hold.Expected, hold.Timer) = (reads, null);
         }
+        else if (hold.Key == hold.EarlierKey)
+        {
+            // The write that began the hold has used up its credit.
+            hold.Expected = 0;
+        }
     }
 
     /// <summary>Notes a statement that asks for a number.</summary>
