@@ -309,7 +309,7 @@ internal sealed partial class Pool
         RunsAgain = settings.RunsAgain;
         IsAlwaysReset = settings.ServerResetQueryAlways;
         IsAlwaysCleaned = settings.ServerCleanAlways;
-        AuditAt = Audit.NextAt(Reactors[0], settings);
+        AuditAt = Audit.NextAt(Reactors[0], settings, Set.Count);
         SharesLimits = settings.LimitScope == LimitScope.Cluster;
     }
 

@@ -53,6 +53,9 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         }
     }
 
+    /// <summary>The approximate number of pools. Unlike <see cref="All"/>, it takes constant time.</summary>
+    internal int Count => _pools.Count;
+
     /// <summary>
     /// The approximate number of requests for the list of all pools. Code that asks for it once per pool or database
     /// takes quadratic time. It should use the pools of a <see cref="Database"/>, or those in use.
