@@ -70,11 +70,9 @@ internal sealed class PreparedTexts
         return Count == wanted.Count;
     }
 
-    /// <summary>The SQL that removes the statements that do not serve one of <paramref name="wanted"/>.</summary>
-    internal string Removal(PreparedTexts wanted) =>
-        string.Concat(
-            from text in _texts
-            where wanted.Find(text.Name) is not { } theirs || !text.Serves(theirs)
-            select $"DEALLOCATE {Quote.Name(text.Name)};"
-        );
+    /// <summary>The names of the statements that do not serve one of <paramref name="wanted"/>.</summary>
+    internal IEnumerable<string> Unwanted(PreparedTexts wanted) =>
+        from text in _texts
+        where wanted.Find(text.Name) is not { } theirs || !text.Serves(theirs)
+        select text.Name;
 }

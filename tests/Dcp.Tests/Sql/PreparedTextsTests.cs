@@ -24,7 +24,7 @@ public sealed class PreparedTextsTests
             Text("c\"", "prepare \"c\"\"\" as select 1"),
         ]);
 
-        Assert.Equal("DEALLOCATE \"b\";DEALLOCATE \"c\"\"\";", present.Removal(wanted));
+        Assert.Equal(["b", "c\""], present.Unwanted(wanted));
         Assert.False(present.Serves(wanted));
         Assert.True(PreparedTexts.Of(wanted.All).Serves(wanted));
         Assert.Same(PreparedTexts.Empty, PreparedTexts.Of([]));

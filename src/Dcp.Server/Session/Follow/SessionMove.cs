@@ -81,8 +81,7 @@ internal sealed record SessionMove(string State, bool IsRestricted)
     {
         var server = session.Lease.Server!;
         // Statements that other clients prepared there by SQL would be in the way.
-        var removal = server.Prepared.Removal(PreparedTexts.Empty);
-        var error = removal.Length > 0 ? await ServerQuery.RunAsync(server, removal) : null;
+        var error = await Prepare.RemoveTextsAsync(server, PreparedTexts.Empty);
         if (IsRestricted)
             error ??= await ServerQuery.RunAsync(server, AskForAccess);
         error ??= await ServerQuery.RunAsync(

@@ -127,12 +127,12 @@ internal static class StateQuery
         var plan = PlanOf(session, server);
 
         // Unknown code may have deallocated all statements. Only a question that was prepared before would show that.
-        if (
+        var witness =
             (state.Seen & StateEffects.Unknown) != 0
-            && plan is { IsPrepared: true, Question: { } probe }
-            && !server.Statements.Has(probe.Statement)
-        )
-            server.Statements.Doubt();
+            && plan is { IsPrepared: true, Question: { } question }
+            && !server.Statements.Has(question.Statement)
+                ? server.Statements.Oldest
+                : null;
 
         if (session.Lease.TakeAnswerTo(plan.Question) is { } early)
         {
@@ -146,6 +146,9 @@ internal static class StateQuery
 
         server.Notified = Listening.Reader(session, isNew: true);
         var (answer, error) = await AskAsync(session, server, plan);
+        if (witness is not null && server.IsUsable)
+            await StatementProbe.RunAsync(server, witness);
+
         return error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false }
             ? await WithNewNamesAsync(session, server, plan, answer)
             : (plan, answer, error);

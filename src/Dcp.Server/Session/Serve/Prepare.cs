@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -98,6 +99,17 @@ internal static class Prepare
         ReferenceEquals(session.Channels, server.Channels)
         || session.Channels.Matches(server.Channels)
         || (session.FollowedState is { Pins: var holds } && (holds & StateEffects.Listens) != 0);
+
+    /// <summary>
+    /// Removes other clients' statements. Unlike DEALLOCATE, a Close cannot fail if one is already gone.
+    /// </summary>
+    internal static async Task<ErrorFields?> RemoveTextsAsync(ServerConnection server, PreparedTexts wanted)
+    {
+        foreach (var name in server.Prepared.Unwanted(wanted))
+            StatementLoans.Close(server, Encoding.UTF8.GetBytes(name));
+
+        return server.Replies.IsBusy ? await ServerQuery.SyncAsync(server) : null;
+    }
 
     private static async Task<(ErrorFields? Error, RestoreStep? Failed)> RestoreSettingsAsync(
         ClientSession session,
@@ -223,8 +235,7 @@ internal static class Prepare
     /// </summary>
     private static async Task<ErrorFields?> PrepareTextsAsync(ClientSession session, ServerConnection server)
     {
-        var removal = server.Prepared.Removal(session.Prepared);
-        if (removal.Length > 0 && await ServerQuery.RunAsync(server, removal) is { } error)
+        if (await RemoveTextsAsync(server, session.Prepared) is { } error)
             return error;
 
         List<PreparedText> prepared = [];
