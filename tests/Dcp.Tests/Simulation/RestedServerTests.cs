@@ -203,6 +203,27 @@ public sealed class RestedServerTests
         world.AssertClean();
     }
 
+    /// <summary>The check keeps dcp's question from sharing the request's round trip.</summary>
+    [Theory]
+    [InlineData(30, false)]
+    [InlineData(300, true)]
+    public async Task A_server_that_comes_straight_from_a_short_request_is_not_checked(int milliseconds, bool isChecked)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var (first, second) = (world.Login(), world.Login());
+        world.AdvanceSeconds(1);
+        first.Query($"sleep {milliseconds}");
+        world.Run();
+        second.Query("sleep 1000");
+        world.Advance(TimeSpan.FromMilliseconds(milliseconds + 1));
+
+        var exchanges = world.Pooler.Host.CollectAsync(session => session.Lease.IsInExchange);
+        world.Run();
+        Assert.Equal(isChecked, (await exchanges).Contains(true));
+        world.AdvanceSeconds(1);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task It_can_be_switched_off()
     {

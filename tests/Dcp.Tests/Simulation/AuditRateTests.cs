@@ -1,0 +1,24 @@
+namespace Dcp.Tests.Simulation;
+
+/// <summary>Audits cost a quiet database far more than its own queries, so many pools take turns.</summary>
+public sealed class AuditRateTests
+{
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(40, 11)]
+    public async Task About_ten_pools_are_audited_in_the_first_minute(int pools, int audits)
+    {
+        await using var world = World.Start(new WorldOptions { Databases = "* = host=10.0.0.1" });
+        SimClient[] clients = [.. Enumerable.Range(0, pools).Select(i => world.Login(database: $"d{i}"))];
+        world.AdvanceSeconds(61);
+        world.Database.Queries.Clear();
+        foreach (var client in clients)
+            client.Ask("echo x");
+
+        Assert.Equal(
+            audits,
+            world.Database.Queries.Count(sql => sql.Contains("pg_settings", StringComparison.Ordinal))
+        );
+        world.AssertClean();
+    }
+}
