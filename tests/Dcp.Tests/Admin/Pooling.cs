@@ -172,7 +172,7 @@ internal sealed class Pooling : IAsyncDisposable
 
             // An empty catalogue.
             if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
-                BackendMessages.WriteDataRow(answer, "n", "1", "", "0");
+                BackendMessages.WriteDataRow(answer, "n", "1", "", "0", "");
 
             BackendMessages.WriteCommandComplete(answer, sql);
             BackendMessages.WriteReadyForQuery(

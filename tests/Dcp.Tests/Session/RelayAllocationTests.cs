@@ -347,11 +347,6 @@ public sealed class RelayAllocationTests
                 answer.AddRange(
                     messages[0] switch
                     {
-                        (byte)'P' when messages[6..].StartsWith("SET \"application_name\""u8) =>
-                        [
-                            .. Message('1', ""),
-                            .. Message('S', "application_name\0test\0"),
-                        ],
                         (byte)'P' => Message('1', ""),
                         (byte)'B' when messages[..length].IndexOf("application_name"u8) >= 0 =>
                         [
@@ -363,13 +358,8 @@ public sealed class RelayAllocationTests
                         (byte)'C' => Message('3', ""),
                         (byte)'E' => s_row,
                         (byte)'S' => Message('Z', "I"),
-                        (byte)'Q' when messages.IndexOf("set_config"u8) >= 0 =>
-                        [
-                            .. Message('S', "application_name\0test\0"),
-                            .. s_answer,
-                        ],
                         (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => Position,
-                        (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0"),
+                        (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0", ""),
                         (byte)'Q' => s_answer,
                         _ => [],
                     }

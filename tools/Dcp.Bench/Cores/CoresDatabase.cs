@@ -52,7 +52,7 @@ internal sealed class CoresDatabase : MemoryScript
     /// <summary>The row that reports an empty catalog to dcp.</summary>
     private static readonly byte[] s_emptyCatalogue = Message(
         'D',
-        "\0\u0004\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010"
+        "\0\u0005\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010\0\0\0\0"
     );
 
     private static readonly byte[] s_columns = Message(

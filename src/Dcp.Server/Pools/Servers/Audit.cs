@@ -36,7 +36,7 @@ internal static class Audit
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
     {
         var pool = server.Pool;
-        pool.AuditAt = NextAt(server.Reactor, pool.Settings, pool.Set.All.Count);
+        pool.AuditAt = NextAt(server.Reactor, pool.Settings, pool.Set.Count);
         var (found, values) = await FindAsync(server);
         var name = $"{pool.Database.Name}/{pool.User.Name}";
         if (found.Count > 0 && server.IsUsable)
