@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
 /// The generated isolation cases with the ways and effects that CockroachDB has, against its stand-in. Each client has
-/// a twin that is connected to PostgreSQL directly. The next client must see a new session.
+/// a twin that is connected to the stand-in directly. The next client must see a new session.
 /// </summary>
 public sealed class GeneratedIsolationTests(PostgresFixture postgres)
 {
@@ -46,7 +46,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
         using var observer = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         using var console = await RawClient.LogInAsync(pooler.Port, "pgbouncer", Users.Admin);
-        using var twin = await RawClient.LogInAsync(postgres.Port, direct, Users.Trust);
+        using var twin = await RawClient.LogInAsync(cluster.Address, direct, Users.Trust);
         var fresh = await twin.AskAsync(s_look);
         List<string> differences = [];
         Random random = new(cluster.Version.ListsTriggers ? 1 : 2);

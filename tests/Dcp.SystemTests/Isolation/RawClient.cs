@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Dcp.Wire;
@@ -31,15 +32,22 @@ internal sealed class RawClient : IDisposable
 
     /// <summary>Logs in as a user with trust authentication.</summary>
     /// <param name="startup">Parameters beyond user and database.</param>
-    public static async Task<RawClient> LogInAsync(
+    public static Task<RawClient> LogInAsync(
         int port,
+        string database,
+        string user,
+        params KeyValuePair<string, string>[] startup
+    ) => LogInAsync(new IPEndPoint(IPAddress.Loopback, port), database, user, startup);
+
+    public static async Task<RawClient> LogInAsync(
+        IPEndPoint address,
         string database,
         string user,
         params KeyValuePair<string, string>[] startup
     )
     {
         RawClient client = new();
-        await client._socket.ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
+        await client._socket.ConnectAsync(address, TestContext.Current.CancellationToken);
         ArrayBufferWriter<byte> packet = new();
         FrontendMessages.WriteStartupMessage(
             packet,

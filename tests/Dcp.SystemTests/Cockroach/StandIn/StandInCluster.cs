@@ -9,8 +9,8 @@ namespace Dcp.SystemTests.Cockroach.StandIn;
 /// <summary>
 /// A stand-in for a CockroachDB cluster: several nodes in front of one real PostgreSQL, which imitate CockroachDB's
 /// protocol, health endpoint, drain and metrics according to its documentation and source. Results that were found with
-/// it must say so. SQL is PostgreSQL's, except for <see cref="StandInStatements"/> and <see cref="StandInSettings"/>.
-/// Nodes are on 127.0.0.11 and up, all on the same two ports.
+/// it must say so. SQL is PostgreSQL's, except for <see cref="StandInStatements"/>, <see cref="StandInSettings"/> and
+/// <see cref="StandInTransactions"/>. Nodes are on 127.0.0.11 and up, all on the same two ports.
 /// </summary>
 internal sealed class StandInCluster : IDisposable
 {
@@ -45,6 +45,9 @@ internal sealed class StandInCluster : IDisposable
     internal int HttpPort { get; } = Ports.Free();
 
     internal IReadOnlyList<StandInNode> Nodes => _nodes;
+
+    /// <summary>The SQL address of the first node.</summary>
+    internal IPEndPoint Address => new(_nodes[0].Address, Port);
 
     /// <summary>The nodes' addresses as dcp's configuration has them.</summary>
     internal string Hosts => string.Join(',', _nodes.Select(node => node.Address));

@@ -36,8 +36,7 @@ internal static class StandInParameters
         return Array.IndexOf(s_new, name) >= 0 && !version.IsLikePostgres18 ? default : message;
     }
 
-    internal static bool IsTold(ReadOnlyMemory<byte> message) =>
-        Array.IndexOf(s_told, StandInMessages.Text(message.Span, 5)) >= 0;
+    internal static bool IsTold(string name) => Array.IndexOf(s_told, name) >= 0;
 
     /// <summary>Reported at the login, though PostgreSQL in front of 18 does not.</summary>
     internal static byte[] Own(StandInVersion version)

@@ -19,9 +19,11 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
     private Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly StandInFrames _fromClient = new(client);
     private readonly StandInStatements _statements = new(node);
+    private readonly StandInTransactions _transactions = new(node.Cluster.Version);
     private readonly SemaphoreSlim _toClient = new(1, 1);
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _isClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource? _answered;
     private int _owed;
     private char _status = 'I';
     private bool _isClosing;
@@ -168,39 +170,64 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
         ArrayBufferWriter<byte> output = new();
         do
         {
-            output.Clear();
-            lock (_gate)
+            while (_fromClient.TryNext(out var type, out var message))
             {
-                while (!_isClosing && _fromClient.TryNext(out var type, out var message))
+                // One request at a time, but the data of a COPY belongs to its request.
+                if (type is not ('d' or 'c' or 'f') && _answered is { Task.IsCompleted: false } answered)
                 {
-                    // Query, Sync and FunctionCall are each answered by a ReadyForQuery.
-                    if (IsServing && type is 'Q' or 'S' or 'F')
-                        _owed++;
-                    // The transferred session continues on another node.
-                    if (type != 'X' || _statements.Leaves is null)
-                        output.Write(_statements.Change(type, message).Span);
+                    await SendToServerAsync(output);
+                    await Task.WhenAny(answered.Task, _isClosed.Task);
+                }
+
+                if (!TryForward(type, message, output))
+                {
+                    // Further messages are not executed. Returning now would close the connection before the shutdown
+                    // message is sent.
+                    await _isClosed.Task;
+                    return;
                 }
             }
 
-            if (_isClosing)
-            {
-                // Further messages are not executed. Returning now would close the connection before the shutdown
-                // message is sent.
-                await _isClosed.Task;
-                return;
-            }
-
-            if (_statements.Arrives is { } name)
-            {
-                _statements.Arrives = null;
-                var own = _server;
-                _server = await node.Cluster.ArriveAsync(name);
-                own.Dispose();
-            }
-
-            if (output.WrittenCount > 0)
-                await _server.SendAsync(output.WrittenMemory, SocketFlags.None);
+            await SendToServerAsync(output);
         } while (await _fromClient.ReceiveAsync());
+    }
+
+    private bool TryForward(char type, ReadOnlyMemory<byte> message, ArrayBufferWriter<byte> output)
+    {
+        lock (_gate)
+        {
+            if (_isClosing || _isClosed.Task.IsCompleted)
+                return false;
+
+            // Query, Sync and FunctionCall are each answered by a ReadyForQuery.
+            if (IsServing && type is 'Q' or 'S' or 'F')
+            {
+                _owed++;
+                _answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+
+            // The transferred session continues on another node.
+            if (type != 'X' || _statements.Leaves is null)
+                _transactions.Forward(_statements.Change(type, message).Span, output);
+
+            return true;
+        }
+    }
+
+    private async Task SendToServerAsync(ArrayBufferWriter<byte> output)
+    {
+        if (_statements.Arrives is { } name)
+        {
+            _statements.Arrives = null;
+            var own = _server;
+            _server = await node.Cluster.ArriveAsync(name);
+            own.Dispose();
+        }
+
+        if (output.WrittenCount > 0)
+            await _server.SendAsync(output.WrittenMemory, SocketFlags.None);
+
+        output.Clear();
     }
 
     private async Task FromServerAsync()
@@ -234,7 +261,11 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
             {
                 output.Clear();
                 while (frames.TryNext(out var type, out var message))
-                    output.Write(Change(type, message).Span);
+                {
+                    if (Answer(type, message, output) is { } repair)
+                        await _server.SendAsync(StandInMessages.Make('Q', repair), SocketFlags.None);
+                }
+
                 if (output.WrittenCount > 0)
                     await client.SendAsync(output.WrittenMemory, SocketFlags.None);
             }
@@ -252,6 +283,27 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
         }
     }
 
+    /// <summary>Writes PostgreSQL's message for the client. Returns a query that must run first, or null.</summary>
+    private string? Answer(char type, Memory<byte> message, ArrayBufferWriter<byte> output)
+    {
+        lock (_gate)
+        {
+            if (type == 'Z')
+            {
+                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } repair)
+                    return repair;
+
+                foreach (var report in reports)
+                    output.Write(Change('S', report).Span);
+            }
+
+            if (type == 'Z' || _transactions.Shows(message.Span))
+                output.Write(Change(type, message).Span);
+
+            return null;
+        }
+    }
+
     private ReadOnlyMemory<byte> Change(char type, Memory<byte> message)
     {
         switch (type)
@@ -259,7 +311,7 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
             case 'S' when !IsServing:
                 return StandInParameters.AtLogin(message, node.Cluster.Version);
             case 'S':
-                return StandInParameters.IsTold(message) ? message : default;
+                return StandInParameters.IsTold(StandInMessages.Text(message.Span, 5)) ? message : default;
             case 'K':
                 ServerKey = message[5..].ToArray();
                 Key = node.Cluster.Register(node, this);
@@ -269,14 +321,11 @@ internal sealed class StandInSession(StandInNode node, Socket client) : IDisposa
             case 'E':
                 return _statements.ChangeError(message);
             case 'Z':
-                lock (_gate)
-                {
-                    _status = (char)message.Span[5];
-                    if (IsServing)
-                        _owed--;
-                    _isServing = true;
-                }
-
+                _status = (char)message.Span[5];
+                if (IsServing)
+                    _owed--;
+                _isServing = true;
+                _answered?.TrySetResult();
                 break;
         }
 

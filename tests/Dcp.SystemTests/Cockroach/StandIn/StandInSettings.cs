@@ -29,6 +29,7 @@ internal static partial class StandInSettings
         ("default_transaction_priority", "normal", false),
         ("prepared_statements_cache_size", "0 B", false),
         ("allow_prepare_as_opt_plan", "off", true),
+        ("tracing", "off", true),
     ];
 
     /// <summary>Those of PostgreSQL that CockroachDB knows too.</summary>
@@ -70,6 +71,7 @@ internal static partial class StandInSettings
         "time",
         "cluster",
         "names",
+        "authorization",
         "characteristics",
         "locality",
         "transfer",
@@ -108,6 +110,7 @@ internal static partial class StandInSettings
                     ? $"({match.Groups["lead"].Value}'{Prefix}{match.Groups["name"].Value}'"
                     : match.Value
             );
+        sql = BoundName().Replace(sql, match => Translated(version, match.Value));
         if (sql.Contains("pg_settings", StringComparison.Ordinal))
             sql = SettingsList()
                 .Replace(
@@ -119,6 +122,13 @@ internal static partial class StandInSettings
 
     /// <summary>PostgreSQL's error for an unknown setting, with the name that the client used.</summary>
     internal static string Restore(string error) => error.Replace(Unknown, "", StringComparison.Ordinal);
+
+    /// <summary>An expression that translates a name in a parameter. Only SET knows tracing.</summary>
+    private static string Translated(StandInVersion version, string parameter)
+    {
+        var names = string.Join(',', Own(version).Select(own => own.Name).Where(name => name != "tracing"));
+        return $"CASE WHEN {parameter}::text = ANY('{{{names}}}') THEN '{Prefix}' ELSE '' END || {parameter}";
+    }
 
     private static string NameOf(StandInVersion version, string name)
     {
@@ -171,6 +181,9 @@ internal static partial class StandInSettings
 
     [GeneratedRegex("""\((?<lead>\s*)'(?<name>\w+)'""")]
     private static partial Regex Quoted();
+
+    [GeneratedRegex(@"(?<=\bset_config\()\$\d+")]
+    private static partial Regex BoundName();
 
     [GeneratedRegex(@"(?:pg_catalog\.)?pg_settings\b")]
     private static partial Regex SettingsList();

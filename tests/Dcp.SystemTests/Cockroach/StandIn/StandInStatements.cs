@@ -12,6 +12,9 @@ namespace Dcp.SystemTests.Cockroach.StandIn;
 /// </summary>
 internal sealed partial class StandInStatements(StandInNode node)
 {
+    /// <summary>A query that fails as COMMIT does outside a transaction block.</summary>
+    internal const string NoTransaction = "dcp_stand_in_idle";
+
     private const string Retry = "dcp_stand_in_retry";
     private const string Discard = "dcp_stand_in_discard";
     private const string History = "dcp_stand_in_history";
@@ -22,6 +25,8 @@ internal sealed partial class StandInStatements(StandInNode node)
     private const string Temporary = "dcp_stand_in_temporary";
     private const string Locks = "dcp_stand_in_locks";
     private const string Versions = "dcp_stand_in_versions";
+    private const string Tracing = "dcp_stand_in_tracing";
+    private const string Authorization = "dcp_stand_in_authorization";
 
     private static readonly Dictionary<string, (string State, string Message)> s_errors = new()
     {
@@ -44,6 +49,12 @@ internal sealed partial class StandInStatements(StandInNode node)
         // Rows have no transaction ids, so age() has nothing to compare.
         [Versions] = ("42703", "column \"xmin\" does not exist"),
         [Unmovable] = ("25000", "cannot serialize session with temporary schemas"),
+        // "Online schema changes", on autocommit_before_ddl.
+        [NoTransaction] = ("25P01", "there is no transaction in progress"),
+        // Only its own statement, SET TRACING, changes it (vars.go).
+        [Tracing] = ("55P02", "parameter \"tracing\" cannot be changed"),
+        // The grammar has only SET SESSION AUTHORIZATION DEFAULT.
+        [Authorization] = ("42601", "at or near \"authorization\": syntax error"),
     };
 
     private readonly StandInVersion _version = node.Cluster.Version;
@@ -72,6 +83,9 @@ internal sealed partial class StandInStatements(StandInNode node)
                 return meant == sql ? message : StandInMessages.Make('Q', meant);
             case 'P':
                 return Parse(message);
+            case 'B':
+                Track(BoundSetting().Matches(Encoding.Latin1.GetString(message.Span)));
+                return message;
             case 'E':
                 return MustFail()
                     ? StandInMessages.Make('P', (byte[])[.. "\0"u8, .. Encoding.ASCII.GetBytes(Retry), 0, 0, 0])
@@ -170,7 +184,23 @@ internal sealed partial class StandInStatements(StandInNode node)
             (_readsHistory, _hasTemporary, _sees) = (false, false, !_version.ClosesInternals);
         }
 
-        foreach (Match match in Setting().Matches(sql))
+        Track(Setting().Matches(sql));
+        return Channel().IsMatch(sql) ? Channels
+            : ChangesTracing().IsMatch(sql) ? Tracing
+            : ResetsAuthorization().IsMatch(sql) ? Authorization
+            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? Function
+            : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? Locks
+            : RowVersions().IsMatch(sql) ? Versions
+            : !_sees && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? Internals
+            : MakesTemporary().IsMatch(sql) && !(_hasMadeTemporary = _hasTemporary) ? Temporary
+            : _hasMadeTemporary && sql.Contains("serialize_session()", StringComparison.Ordinal) ? Unmovable
+            : null;
+    }
+
+    /// <summary>Notes the settings that decide what is refused.</summary>
+    private void Track(MatchCollection changes)
+    {
+        foreach (Match match in changes)
         {
             var isOn = match.Groups["value"].Value.ToUpperInvariant() is "ON" or "TRUE" or "'ON'";
             switch (match.Groups["name"].Value)
@@ -186,15 +216,6 @@ internal sealed partial class StandInStatements(StandInNode node)
                     break;
             }
         }
-
-        return Channel().IsMatch(sql) ? Channels
-            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? Function
-            : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? Locks
-            : RowVersions().IsMatch(sql) ? Versions
-            : !_sees && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? Internals
-            : MakesTemporary().IsMatch(sql) && !(_hasMadeTemporary = _hasTemporary) ? Temporary
-            : _hasMadeTemporary && sql.Contains("serialize_session()", StringComparison.Ordinal) ? Unmovable
-            : null;
     }
 
     // Rolling back never has to be done again.
@@ -223,6 +244,19 @@ internal sealed partial class StandInStatements(StandInNode node)
         RegexOptions.IgnoreCase
     )]
     private static partial Regex Setting();
+
+    /// <summary>Two parameters of a Bind, each after its length.</summary>
+    [GeneratedRegex(@"\0\0\0.(?<name>\w+)\0\0\0[\x02-\x05](?<value>\w+)")]
+    private static partial Regex BoundSetting();
+
+    [GeneratedRegex(
+        """(?:\breset\s+|\bset\s+local\s+|\bset_config\(\s*')"?tracing\b|\btracing"?\s*(?:=|to)\s*default\b""",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex ChangesTracing();
+
+    [GeneratedRegex(@"(?<=^|;)\s*reset\s+session\s+authorization\b", RegexOptions.IgnoreCase)]
+    private static partial Regex ResetsAuthorization();
 
     [GeneratedRegex(@"(?<=^|;)\s*(?:listen|notify)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Channel();

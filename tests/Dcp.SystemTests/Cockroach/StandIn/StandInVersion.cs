@@ -33,6 +33,12 @@ internal sealed class StandInVersion(string tag)
     /// </summary>
     internal bool ResetsHistory => Is(25, 4);
 
+    /// <summary>The same change stopped RESET ALL from resetting the role (release notes of 24.3.16).</summary>
+    internal bool KeepsRoleInResetAll => ResetsHistory;
+
+    /// <summary>autocommit_before_ddl is on by default (release notes of 25.1).</summary>
+    internal bool CommitsBeforeDdl => Is(25, 1);
+
     /// <summary>Defaults of timeouts are listed as <c>0s</c>, what they are now as <c>0</c> (vars.go).</summary>
     internal bool WritesTimeoutsTwoWays => !Is(25, 4);
 
