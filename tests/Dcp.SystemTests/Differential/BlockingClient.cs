@@ -1,0 +1,178 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.SystemTests.Wire;
+using Dcp.Wire;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>
+/// A client that returns every message as a line of text. It blocks, because waking a thread for each answer would take
+/// longer than the database needs for it.
+/// </summary>
+internal sealed partial class BlockingClient : IDisposable
+{
+    /// <summary>The last line of an answer that did not end in time.</summary>
+    internal const string NoAnswer = "no answer";
+
+    private const int LongestMessage = 1024 * 1024;
+
+    private static readonly byte[] s_emptyQuery = Pipeline.Query("").ToBytes();
+
+    private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+    {
+        NoDelay = true,
+        ReceiveTimeout = 20_000,
+    };
+
+    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly byte[] _buffer = new byte[8 * 1024];
+    private ReadOnlyMemory<byte> _unread;
+
+    internal BlockingClient(
+        IPEndPoint address,
+        string database,
+        string user,
+        params KeyValuePair<string, string>[] startup
+    )
+    {
+        _socket.Connect(address);
+        ArrayBufferWriter<byte> packet = new();
+        FrontendMessages.WriteStartupMessage(
+            packet,
+            StartupCode.Protocol30,
+            [new("user", user), new("database", database), .. startup]
+        );
+        Send(packet.WrittenSpan);
+        Greeting = Receive(1);
+    }
+
+    /// <summary>The answer to the login.</summary>
+    internal List<string> Greeting { get; }
+
+    /// <summary>The latest values of the reported parameters, without those that describe the pooler.</summary>
+    internal SortedDictionary<string, string> Parameters { get; } = new(StringComparer.Ordinal);
+
+    internal bool IsOpen { get; private set; } = true;
+
+    internal bool IsInTransaction { get; private set; }
+
+    internal void ShortenTimeout() => _socket.ReceiveTimeout = 2000;
+
+    /// <summary>Runs a query that must succeed.</summary>
+    internal List<string> Execute(string sql)
+    {
+        Send(Pipeline.Query(sql).ToBytes());
+        var answer = Receive(1);
+        Assert.True(IsOpen && !answer.Exists(line => line[0] == 'E'), $"{sql}: {string.Join('\n', answer)}");
+        return answer;
+    }
+
+    internal void Send(ReadOnlySpan<byte> bytes)
+    {
+        // If the connection has ended, the next read reports it.
+        _socket.Send(bytes, SocketFlags.None, out _);
+    }
+
+    /// <summary>Reads up to a number of ReadyForQuery messages.</summary>
+    internal List<string> Receive(int answers)
+    {
+        List<string> lines = [];
+        while (answers > 0 && ReceiveOne(lines) is { } code)
+            answers -= code == BackendCode.ReadyForQuery ? 1 : 0;
+
+        return lines;
+    }
+
+    /// <summary>Reads all that is outstanding. The answer to an empty query marks its end.</summary>
+    internal List<string> ReceiveAll()
+    {
+        Send(s_emptyQuery);
+        List<string> lines = [];
+        while (ReceiveOne(lines) is not (null or BackendCode.EmptyQueryResponse)) { }
+
+        if (IsOpen)
+        {
+            lines.RemoveAt(lines.Count - 1);
+            Receive(1);
+        }
+
+        return lines;
+    }
+
+    public void Dispose()
+    {
+        ArrayBufferWriter<byte> terminate = new();
+        FrontendMessages.WriteTerminate(terminate);
+        Send(terminate.WrittenSpan);
+        _socket.Dispose();
+        _assembler.Dispose();
+    }
+
+    /// <summary>Returns null if no further message will come.</summary>
+    private BackendCode? ReceiveOne(List<string> lines)
+    {
+        while (true)
+        {
+            if (_unread.IsEmpty)
+            {
+                var length = _socket.Receive(_buffer, SocketFlags.None, out var error);
+                if (length <= 0)
+                {
+                    lines.Add(error is SocketError.TimedOut or SocketError.WouldBlock ? NoAnswer : "disconnected");
+                    IsOpen = false;
+                    return null;
+                }
+
+                _unread = _buffer.AsMemory(0, length);
+            }
+
+            var result = _assembler.Next(_unread.Span, out var consumed, out var type, out var body);
+            _unread = _unread[consumed..];
+            if (result == AssembleResult.NeedMore)
+                continue;
+
+            Assert.Equal(AssembleResult.Message, result);
+            if (Note((BackendCode)type, body) is { } line)
+                lines.Add(line);
+
+            return (BackendCode)type;
+        }
+    }
+
+    private string? Note(BackendCode code, ReadOnlySpan<byte> body)
+    {
+        switch (code)
+        {
+            case BackendCode.Authentication or BackendCode.BackendKeyData:
+                return null;
+            case BackendCode.ParameterStatus when ParameterStatusMessage.TryParse(body, out var parameter):
+                if (!parameter.Name.StartsWith("pgbouncer."u8))
+                    Parameters[Encoding.Latin1.GetString(parameter.Name)] = Encoding.Latin1.GetString(parameter.Value);
+
+                return null;
+            case BackendCode.DataRow when DataRowMessage.TryParse(body, out var row):
+                List<string> values = [];
+                foreach (var value in row.Values)
+                    values.Add(value.IsNull ? "NULL" : Encoding.Latin1.GetString(value.Bytes));
+
+                return $"D |{string.Join('|', values)}|";
+            case BackendCode.CopyData:
+                var fields = Encoding.Latin1.GetString(body).TrimEnd('\n').Split('\t');
+                return $"d |{string.Join('|', fields.Select(field => field == @"\N" ? "NULL" : field))}|";
+            case BackendCode.ErrorResponse or BackendCode.NoticeResponse:
+                return Context().Replace(HeardText.Of(code, body), "");
+            case BackendCode.ReadyForQuery:
+                IsInTransaction = body[0] != (byte)TransactionStatus.Idle;
+                break;
+        }
+
+        return HeardText.Of(code, body);
+    }
+
+    /// <summary>An error's context names a function as it was spelled when the server connection compiled it.</summary>
+    [GeneratedRegex(@"\|W[^|]*")]
+    private static partial Regex Context();
+}

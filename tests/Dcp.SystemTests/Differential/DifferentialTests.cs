@@ -1,0 +1,118 @@
+using System.Globalization;
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Versions;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>
+/// Random sequences of a few clients must get the same messages through dcp as on direct connections. The grammar
+/// avoids only the manual's limits. <c>DCP_SEQUENCES</c> is the number of sequences for each profile and version,
+/// <c>DCP_SEQUENCES_FIRST</c> the first seed, <c>DCP_SEQUENCES_PROFILE</c> a list of profiles, and
+/// <c>DCP_SEQUENCES_SHRUNK</c> the number of sequences to shrink and print for each kind of difference.
+/// </summary>
+public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper output)
+    : IClassFixture<SequenceServers>
+{
+    private static readonly int s_count = Number("DCP_SEQUENCES") ?? 40;
+    private static readonly int s_first = Number("DCP_SEQUENCES_FIRST") ?? 0;
+    private static readonly int s_shrunk = Number("DCP_SEQUENCES_SHRUNK") ?? 1;
+
+    public static TheoryData<string> Profiles => Names(Profile.All);
+
+    public static TheoryData<string> CommonProfiles => Names(Profile.All.Where(one => one.MinVersion == 15));
+
+    [Theory]
+    [MemberData(nameof(CommonProfiles))]
+    public async Task The_systems_PostgreSQL_answers_as_on_direct_connections(string profile) =>
+        await RunAsync(await servers.GetAsync(null), Profile.All.Single(one => one.Name == profile));
+
+    [Theory]
+    [MemberData(nameof(Profiles))]
+    public async Task The_newest_PostgreSQL_answers_as_on_direct_connections(string profile) =>
+        await RunAsync(
+            await servers.GetAsync(PostgresVersions.Chosen.Max(row => row.Data)),
+            Profile.All.Single(one => one.Name == profile)
+        );
+
+    /// <summary>They differ in RESET ALL, in autocommit_before_ddl and in the parameters that they report.</summary>
+    [Theory]
+    [InlineData("v24.3.9", "")]
+    [InlineData("v26.3.0", "retry_transactions=1")]
+    public async Task The_stand_in_for_CockroachDB_answers_as_on_direct_connections(string version, string entry) =>
+        await RunAsync(await servers.GetAsync(null), new Profile(version) { Cockroach = version, Entry = entry });
+
+    private async Task RunAsync(PostgresServer server, Profile profile)
+    {
+        await using (var admin = await server.ConnectAsync("postgres", Users.Admin))
+            profile = profile with { Version = admin.PostgreSqlVersion.Major };
+
+        Assert.SkipWhen(profile.Version < profile.MinVersion, $"This profile needs PostgreSQL {profile.MinVersion}.");
+        await using Stage stage = new(server, profile);
+        await stage.StartAsync();
+
+        // Each profile and version has sequences of its own.
+        var offset = HashOf($"{profile.Name} {profile.Version}");
+        List<string> reports = [];
+        List<string> failed = [];
+        Sequence? previous = null;
+        for (var seed = s_first; seed < s_first + s_count; seed++)
+        {
+            var sequence = SequenceGrammar.Generate(offset + seed, profile);
+            if (stage.Run(sequence) is not { } difference)
+            {
+                previous = sequence;
+                continue;
+            }
+
+            failed.Add(difference.Kind);
+            await stage.ForgetHistoryAsync();
+            if (failed.Count(kind => kind == difference.Kind) <= s_shrunk)
+                reports.Add($"Seed {seed}{await ExplainAsync(stage, previous, sequence, difference)}");
+
+            previous = null;
+        }
+
+        var summary = $"{failed.Count} of {s_count} sequences differ";
+        output.WriteLine($"{profile.Name}: {summary}");
+        reports.AddRange(
+            stage.Log.Split('\n').Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Take(3)
+        );
+        Assert.True(
+            failed.Count + reports.Count == 0,
+            $"{summary}: {string.Join(", ", failed.CountBy(kind => kind))}\n\n{string.Join("\n\n", reports)}\n"
+        );
+    }
+
+    private static async Task<string> ExplainAsync(Stage stage, Sequence? previous, Sequence sequence, Difference first)
+    {
+        foreach (var candidate in (Sequence[])[sequence, previous?.Then(sequence) ?? sequence])
+        {
+            if (await TryAsync(candidate) is { } again)
+                return $", shrunk:\n{await Shrinker.ShrinkAsync(candidate, again, TryAsync)}";
+        }
+
+        return $", which does not differ on a new pool:\n{first}";
+
+        async Task<Difference?> TryAsync(Sequence candidate)
+        {
+            var difference = stage.Run(candidate);
+            if (difference is not null)
+                await stage.ForgetHistoryAsync();
+
+            return difference;
+        }
+    }
+
+    /// <summary>The same in every process, unlike the hash code of a string.</summary>
+    private static int HashOf(string text) =>
+        text.Aggregate(0, (hash, letter) => ((hash * 4001) + letter) % 500_009) * 4000;
+
+    private static TheoryData<string> Names(IEnumerable<Profile> profiles)
+    {
+        var selected = Environment.GetEnvironmentVariable("DCP_SEQUENCES_PROFILE")?.Split(' ');
+        return [.. profiles.Select(one => one.Name).Where(name => selected?.Contains(name) != false)];
+    }
+
+    private static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+}

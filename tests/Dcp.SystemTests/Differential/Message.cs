@@ -1,0 +1,122 @@
+using System.Buffers;
+using Dcp.SystemTests.Wire;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>A protocol message, or a few that belong together.</summary>
+internal abstract record Message
+{
+    internal virtual IEnumerable<Statement> Statements => [];
+
+    internal abstract IEnumerable<Action<IBufferWriter<byte>>> Parts { get; }
+
+    /// <summary>Replacements to try while shrinking.</summary>
+    internal virtual IEnumerable<Message> Simpler => [];
+
+    private static IEnumerable<Action<IBufferWriter<byte>>> CopyParts(Statement statement) =>
+        statement.CopyData switch
+        {
+            null => [],
+            "" => [Say.CopyFail("given up")],
+            var rows => [Say.CopyData(rows), Say.CopyDone],
+        };
+
+    internal sealed record Query(params Statement[] All) : Message
+    {
+        /// <summary>No Sync ends the batch before it.</summary>
+        public bool JoinsBatch { get; init; }
+
+        internal override IEnumerable<Statement> Statements => All;
+
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
+            [Say.Query(string.Join("; ", All.Select(one => one.Sql))), .. All.SelectMany(CopyParts)];
+
+        /// <summary>If its commit fails, no command tag shows that the statements are gone.</summary>
+        internal bool MayDeallocateSilently => All[^1].Sql == "deallocate all" && (JoinsBatch || All.Length > 1);
+
+        internal override IEnumerable<Message> Simpler =>
+            (All.Length > 1 ? Shrinker.WithoutOne(All) : [])
+                .Select(rest => this with { All = rest })
+                .Concat(JoinsBatch ? [this with { JoinsBatch = false }] : []);
+
+        public override string ToString() => string.Join("; ", All.AsEnumerable());
+    }
+
+    /// <summary>A Query that the database skips, because it follows an error in a batch.</summary>
+    internal sealed record SkippedQuery(string Sql) : Message
+    {
+        private static readonly Run s_failure = new("", "select 1 / 0");
+
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [.. s_failure.Parts, Say.Query(Sql)];
+
+        public override string ToString() => $"{s_failure}  »  {Text.Shorten(Sql)}";
+    }
+
+    /// <summary>Parse, Bind, Describe and Execute.</summary>
+    internal sealed record Run(string Name, Statement Statement) : Message
+    {
+        internal override IEnumerable<Statement> Statements => [Statement];
+
+        // As libpq does, this sends a Sync before it learns that the statement is a COPY.
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
+            [
+                Say.Parse(Name, Statement.Sql),
+                .. new Execute(Name, Statement).Parts,
+                .. Statement.CopyData is null ? [] : CopyParts(Statement).Prepend(Say.Sync),
+            ];
+
+        internal override IEnumerable<Message> Simpler =>
+            Name.Length > 0 ? [this with { Name = "" }, new Parse(Name, Statement)]
+            : Statement.Values.Length == 0 ? [new Query(Statement)]
+            : [];
+
+        public override string ToString() => $"Parse+Execute({Name}) {Statement}";
+    }
+
+    internal sealed record Parse(string Name, Statement Statement) : Message
+    {
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Parse(Name, Statement.Sql)];
+
+        public override string ToString() => $"Parse({Name}) {Text.Shorten(Statement.Sql)}";
+    }
+
+    /// <summary>Bind, Describe and Execute.</summary>
+    /// <param name="Statement">The statement that the name probably stands for.</param>
+    internal sealed record Execute(string Name, Statement Statement) : Message
+    {
+        internal override IEnumerable<Statement> Statements => [Statement];
+
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
+            [Say.Bind(Name, Statement.Values), Say.DescribePortal, Say.Execute];
+
+        public override string ToString() => $"Execute({Name}){Statement with { Sql = "" }}";
+    }
+
+    internal sealed record Describe(string Name) : Message
+    {
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Describe(Name)];
+
+        public override string ToString() => $"Describe({Name})";
+    }
+
+    internal sealed record Close(string Name) : Message
+    {
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Close(Name)];
+
+        public override string ToString() => $"Close({Name})";
+    }
+
+    internal sealed record Flush : Message
+    {
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Flush];
+
+        public override string ToString() => "Flush";
+    }
+
+    internal sealed record Sync : Message
+    {
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Sync];
+
+        public override string ToString() => "Sync";
+    }
+}

@@ -1,0 +1,114 @@
+using System.Buffers;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>Messages that a client sends before it waits for an answer.</summary>
+internal sealed record Pipeline(params Message[] Messages)
+{
+    /// <summary>Positions at which the bytes are split on their way to dcp, modulo their length.</summary>
+    public int[] Cuts { get; init; } = [];
+
+    /// <summary>A SQLSTATE that the manual allows in place of the database's answer.</summary>
+    public string? AllowedError { get; init; }
+
+    /// <summary>
+    /// The number of ReadyForQuery messages in the answer. Null if it depends on errors: the database ignores a Sync
+    /// during COPY, and skips a Query in a failed batch.
+    /// </summary>
+    internal int? Answers
+    {
+        get
+        {
+            var (count, isInBatch) = (0, false);
+            foreach (var message in Complete())
+            {
+                if (message is Message.Run { Statement.CopyData: not null } || (message is Message.Query && isInBatch))
+                    return null;
+
+                isInBatch = message is not (Message.Query or Message.Sync);
+                count += isInBatch ? 0 : 1;
+            }
+
+            return count;
+        }
+    }
+
+    /// <summary>Replacements to try while shrinking.</summary>
+    internal IEnumerable<Pipeline> Simpler
+    {
+        get
+        {
+            foreach (var cuts in Shrinker.WithoutOne(Cuts))
+                yield return this with
+                {
+                    Cuts = cuts,
+                };
+
+            foreach (var rest in Messages.Length > 1 ? Shrinker.WithoutOne(Messages) : [])
+                yield return this with
+                {
+                    Messages = rest,
+                };
+
+            foreach (var changed in Shrinker.WithOneSimpler(Messages, message => message.Simpler))
+                yield return this with
+                {
+                    Messages = changed,
+                };
+        }
+    }
+
+    internal static Pipeline Query(string sql) => new(new Message.Query(sql));
+
+    internal byte[] ToBytes()
+    {
+        ArrayBufferWriter<byte> output = new();
+        foreach (var part in Complete().SelectMany(message => message.Parts))
+            part(output);
+
+        return output.WrittenSpan.ToArray();
+    }
+
+    internal int[] CutsIn(int length) => [.. Cuts.Select(cut => 1 + (cut % (length - 1))).Distinct().Order()];
+
+    public override string ToString() =>
+        string.Join("  »  ", Complete())
+        + (Cuts.Length == 0 ? "" : $"  (split after byte {string.Join(", ", CutsIn(ToBytes().Length))})");
+
+    /// <summary>Adds the messages that must be there, so that shrinking cannot remove them.</summary>
+    private IEnumerable<Message> Complete()
+    {
+        var isInBatch = false;
+        foreach (var message in Messages)
+        {
+            if (message is Message.Sync && !isInBatch && Messages.Length > 1)
+                continue;
+
+            if (isInBatch && message is Message.Query { JoinsBatch: false })
+            {
+                yield return new Message.Sync();
+                isInBatch = false;
+            }
+
+            yield return message;
+            if (message is Message.Query { MayDeallocateSilently: true })
+            {
+                // The manual lists that this client may keep its protocol-level statements.
+                foreach (var name in SequenceGrammar.StatementNames)
+                    yield return new Message.Close(name);
+
+                isInBatch = true;
+            }
+
+            isInBatch = message is not Message.Sync && (isInBatch || message is not Message.Query);
+            if (isInBatch && message.Statements.Any(statement => statement.Resets || statement.CopyData is not null))
+            {
+                yield return new Message.Sync();
+                isInBatch = false;
+            }
+        }
+
+        if (isInBatch)
+            yield return new Message.Sync();
+    }
+}

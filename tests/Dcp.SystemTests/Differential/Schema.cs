@@ -1,0 +1,99 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>The roles and objects that generated statements use.</summary>
+internal static class Schema
+{
+    /// <summary>Only <c>loader</c> may change a privileged setting. The login does not inherit that right.</summary>
+    internal const string Roles = $"""
+        create role clerk; create role loader; create role stranger;
+        alter role {Users.Trust} noinherit;
+        grant clerk, loader to {Users.Trust};
+        """;
+
+    internal const string ParameterPrivileges = $"""
+        grant set on parameter session_replication_role to loader;
+        grant set on parameter log_parameter_max_length to {Users.Trust};
+        """;
+
+    internal const string RestartSequence = "select setval('public.orders_id_seq', 1);";
+
+    /// <summary>Undoes the setup of any profile, which is much quicker than creating the databases again.</summary>
+    internal const string Reset = $$"""
+        alter database {0} reset all;
+        alter role {{Users.Trust}} in database {0} reset all;
+        drop event trigger if exists at_login;
+        {{RestartSequence}}
+        """;
+
+    internal const string Defaults = $$"""
+        alter database {0} set app.tenant = 'nobody';
+        alter database {0} set timezone = 'Europe/Oslo';
+        alter role {{Users.Trust}} in database {0} set search_path = b, public;
+        alter role {{Users.Trust}} in database {0} set work_mem = '2MB';
+        """;
+
+    internal const string DefaultRole = $$"""alter role {{Users.Trust}} in database {0} set role = clerk;""";
+
+    internal const string LoginSettings = "current_setting('app.login'), current_setting('lock_timeout')";
+
+    internal const string LoginTrigger = """
+        create or replace function public.at_login() returns event_trigger language plpgsql
+            as $$ begin perform set_config('app.login', session_user, false); set lock_timeout = '70s'; end $$;
+        create event trigger at_login on login execute function public.at_login();
+        """;
+
+    private const string Objects = """
+        create schema a; create schema b;
+        create table a.item as select 'in a' as place;
+        create table b.item as select 'in b' as place, 2 as more;
+        create table public.item as select 'in public' as place;
+        create table log(n int);
+        create table orders(id serial);
+        create table doomed(n int);
+        create table stamped(n int);
+
+        create function refuse() returns trigger language plpgsql as $$ begin raise 'refused at commit'; end $$;
+        create constraint trigger refuse after insert on doomed initially deferred
+            for each row execute function refuse();
+        create function stamp() returns trigger language plpgsql
+            as $$ begin perform set_config('app.tenant', 'at commit', false); return null; end $$;
+        create constraint trigger stamp after insert on stamped initially deferred
+            for each row execute function stamp();
+
+        create function conflict() returns int language plpgsql as $$ begin raise serialization_failure; end $$;
+        create function set_any(name text, value text) returns text language sql
+            as $$ select set_config(name, value, false) $$;
+        create function run(command text) returns void language plpgsql as $$ begin execute command; end $$;
+        create function reset_all() returns void language plpgsql as $$ begin reset all; end $$;
+        create function without_triggers() returns void language plpgsql security definer
+            as $$ begin set session_replication_role = replica; set session_replication_role = origin; end $$;
+        create procedure undo() language plpgsql as $$ begin rollback; end $$;
+        create procedure keep() language plpgsql as $$ begin commit; end $$;
+
+        grant usage on schema a, b to public;
+        grant all on all tables in schema a, b, public to public;
+        grant all on all sequences in schema public to public;
+        """;
+
+    internal static string Sql { get; } = Objects + string.Concat(Setting.All.Select(Routines));
+
+    private static string Routines(Setting setting)
+    {
+        var (name, id, first) = (setting.Name, setting.Id, Text.Literal(setting.Values[0]));
+        return $"""
+            create function set_{id}(value text) returns text language sql
+                as $$ select set_config('{name}', value, false) $$;
+            create function reset_{id}() returns void language plpgsql
+                as $$ begin set {name} = {first}; reset {name}; end $$;
+            create function try_{id}(value text) returns void language plpgsql
+                as $$ begin perform set_config('{name}', value, false); raise 'no'; exception when others then end $$;
+            create function within_{id}(value text) returns text language sql set {name} = {first}
+                as $$ select set_config('{name}', value, false) $$;
+            create procedure commit_{id}(value text) language plpgsql
+                as $$ begin perform set_config('{name}', value, false); commit; raise 'after the commit'; end $$;
+
+            """;
+    }
+}

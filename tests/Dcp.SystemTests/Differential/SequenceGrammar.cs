@@ -1,0 +1,215 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>Random sequences: the clients, the operator, and the messages in which statements are sent.</summary>
+internal sealed class SequenceGrammar
+{
+    /// <summary>The name of a prepared RESET, which must end its batch whenever it runs.</summary>
+    private const string ResetName = "r";
+
+    /// <summary>The name of any other statement that is no query. Its SQL EXECUTE can end the session.</summary>
+    private const string UtilityName = "u";
+
+    /// <summary>Lists the statements of dcp and of other clients, which no client may see.</summary>
+    private const string OtherStatements = "select name from pg_prepared_statements where length(name) > 2";
+
+    internal static readonly string[] StatementNames = ["s1", "s2", ResetName, UtilityName];
+
+    private static readonly Step.Administer[] s_revocations =
+    [
+        new($"revoke clerk from {Users.Trust}", $"grant clerk to {Users.Trust}"),
+        new(
+            $"alter role loader rename to former; create role loader; grant loader to {Users.Trust}",
+            "drop role loader; alter role former rename to loader"
+        ),
+        new(
+            $"revoke set on parameter {Setting.Granted.Name} from {Users.Trust}",
+            $"grant set on parameter {Setting.Granted.Name} to {Users.Trust}"
+        ),
+    ];
+
+    private static readonly Step.Administer s_writeFreeze = new(
+        $"alter database {{0}} set {Setting.ReadOnly.Name} = on",
+        $"alter database {{0}} reset {Setting.ReadOnly.Name}",
+        AffectsLogin: true
+    );
+
+    private readonly Random _random;
+    private readonly Profile _profile;
+    private readonly Theme _theme;
+    private readonly StatementGrammar _statements;
+    private readonly Dictionary<(char Client, string Name), Statement> _parsed = [];
+
+    private SequenceGrammar(int seed, Profile profile)
+    {
+        _random = new Random(seed);
+        _profile = profile;
+        _theme = Theme.Choose(_random, profile);
+        _statements = new StatementGrammar(_random, _theme, profile);
+    }
+
+    internal static Sequence Generate(int seed, Profile profile) => new SequenceGrammar(seed, profile).Generate();
+
+    private Sequence Generate()
+    {
+        var clients = Sequence.Clients[.._random.Next(2, Sequence.Clients.Length + 1)];
+        List<Step> steps = [.. Steps(clients)];
+        if (_theme.Has(Features.Administration))
+        {
+            // A default role is checked when a server connection logs in, and not for each client.
+            var hasDefaultRole = _profile.Setup.Contains(Schema.DefaultRole, StringComparison.Ordinal);
+            var revocations = hasDefaultRole ? s_revocations[1..] : s_revocations;
+            steps.Add(_theme.Settings.Contains(Setting.Role) ? Any(revocations) : s_writeFreeze);
+            steps.AddRange(Steps(clients));
+        }
+
+        return new Sequence([.. steps], _theme.Look, _theme.NeedsNewSessions || _profile.HasLoginTrigger)
+        {
+            CallsFunctions = _theme.Has(Features.Functions),
+        };
+    }
+
+    private IEnumerable<Step> Steps(string clients)
+    {
+        foreach (var letter in clients)
+            yield return Connect(letter);
+
+        var client = clients[0];
+        for (var left = _random.Next(8, 24); left > 0; left--)
+        {
+            client = _random.Next(3) == 0 ? clients[_random.Next(clients.Length)] : client;
+            yield return _random.Next(40) switch
+            {
+                0 => Connect(client),
+                < 5 when _theme.Has(Features.Reconnects) => new Step.Reconnect(),
+                < 14 when _theme.Has(Features.Sequences) => LastValue(client),
+                38 => new Step.Send(client, Pipeline.Query(OtherStatements)),
+                39 when _statements.Read() is var read => new Step.Send(
+                    client,
+                    new Pipeline(new Message.Parse("", read), new Message.Describe("")),
+                    new Pipeline(new Message.Execute("", read))
+                ),
+                _ => new Step.Send(client, NextPipeline(client)),
+            };
+        }
+    }
+
+    /// <summary>One startup parameter, or a fixed set, so that few direct connections serve all sequences.</summary>
+    private Step.Connect Connect(char client)
+    {
+        var setting = Any(_theme.Settings);
+        if (!_theme.Has(Features.Startup) || setting == Setting.SessionUser)
+            return new(client);
+
+        return _random.Next(6) switch
+        {
+            0 or 1 => new(client, KeyValuePair.Create("options", setting.AsOption)),
+            2 => new(client, setting.AsParameter),
+            3 => new(
+                client,
+                Setting.Application.AsParameter,
+                Setting.TimeZone.AsParameter,
+                new("options", $"{Setting.Tenant.AsOption} {Setting.SearchPath.AsOption}")
+            ),
+            _ => new(client),
+        };
+    }
+
+    /// <summary>The manual promises a value directly after the INSERT, and later allows an error.</summary>
+    private Step.Send LastValue(char client)
+    {
+        Statement read = Any("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
+        return _random.Next(3) == 0
+            ? new(client, new Pipeline(Alone(read)) { AllowedError = "55000" })
+            : new(client, new Pipeline(Alone("insert into public.orders default values")), new Pipeline(Alone(read)));
+    }
+
+    private Pipeline NextPipeline(char client)
+    {
+        var count = _theme.Has(Features.Pipelines) && _random.Next(2) == 0 ? _random.Next(2, 5) : 1;
+        List<Message> messages = [];
+        for (var i = 0; i < count; i++)
+        {
+            var message = NextMessage(client);
+            if (i > 0 && _random.Next(3) == 0)
+                messages.Add(_random.Next(4) > 0 ? new Message.Sync() : new Message.Flush());
+
+            messages.Add(
+                count > 1 && message is Message.Query query && _profile.Cockroach is null ? InBatch(query) : message
+            );
+        }
+
+        // Until it is in sync again after a failed COPY, dcp cannot restore a startup parameter after a RESET.
+        if (messages.FindIndex(message => message is Message.Run { Statement.CopyData: not null }) is >= 0 and var copy)
+            messages = [.. messages.Where((message, at) => at <= copy || !message.Statements.Any(one => one.Resets))];
+
+        var cuts = _theme.Has(Features.Cuts) ? _random.Next(3) : 0;
+        return new([.. messages])
+        {
+            // Many positions near the start, where the headers and names are.
+            Cuts = [.. Enumerable.Range(0, cuts).Select(_ => _random.Next(Any(12, 100_000)))],
+        };
+    }
+
+    /// <summary>If PostgreSQL 18 runs a Query inside a batch, the next one fails with an internal error.</summary>
+    private Message InBatch(Message.Query query) =>
+        _random.Next(8) switch
+        {
+            0 => new Message.SkippedQuery(query.All[0].Sql),
+            1 or 2 when _profile.Version < 18 && !query.All.Any(one => one.Resets) => query with { JoinsBatch = true },
+            _ => query,
+        };
+
+    private Message NextMessage(char client)
+    {
+        if (_theme.Has(Features.NamedStatements) && _random.Next(5) < 2)
+            return Named(client);
+
+        if (!_theme.Has(Features.Pipelines) || _random.Next(4) > 0)
+            return Alone(_statements.Next());
+
+        var several = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statements.Next());
+        Statement[] all = [.. several.Select(one => one.Values.Length == 0 ? one : _statements.Read())];
+
+        // The rest of the Query would see the database's value in place of a startup parameter.
+        var isPrivileged = _theme.Settings.Contains(Setting.Granted) || _theme.Settings.Contains(Setting.Privileged);
+        var reset = Array.FindIndex(all, one => one.ResetsInFunction || (one.Resets && isPrivileged));
+        return new Message.Query(reset < 0 ? all : all[..(reset + 1)]);
+    }
+
+    private Message Alone(Statement statement) =>
+        statement.Values.Length > 0 || _random.Next(3) == 0
+            ? new Message.Run("", statement)
+            : new Message.Query(statement);
+
+    private Message Named(char client)
+    {
+        var name = _statements.StatementName();
+        if (Any(name, ResetName, UtilityName) is var other && _parsed.ContainsKey((client, other)))
+            name = other;
+
+        if (_parsed.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var lot)
+        {
+            // Only queries are described: the others may be parsed again, or not at all in a failed transaction.
+            if (lot > 2 || (lot == 1 && name is ResetName or UtilityName))
+                return new Message.Execute(name, known);
+
+            return lot == 2 && _parsed.Remove((client, name)) ? new Message.Close(name) : new Message.Describe(name);
+        }
+
+        var statement = _random.Next(2) == 0 ? _statements.Read() : _statements.Next();
+        var deallocatesShared = _theme.Has(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
+        if (statement.CopyData is not null || deallocatesShared)
+            return new Message.Run("", statement);
+
+        name =
+            statement.Resets ? ResetName
+            : statement.Sql.Split(' ')[0] == "select" ? _statements.StatementName()
+            : UtilityName;
+        _parsed.TryAdd((client, name), statement);
+        return _random.Next(2) == 0 ? new Message.Parse(name, statement) : new Message.Run(name, statement);
+    }
+
+    private T Any<T>(params T[] choices) => choices[_random.Next(choices.Length)];
+}

@@ -1,0 +1,52 @@
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Versions;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>A server of each version for one test at a time, because sequences change roles.</summary>
+public sealed class SequenceServers : IAsyncDisposable
+{
+    private readonly Dictionary<string, PostgresServer> _servers = [];
+
+    /// <param name="version">Null for the system's PostgreSQL.</param>
+    public async Task<PostgresServer> GetAsync(int? version)
+    {
+        var programs = version is { } number ? PostgresVersions.Programs(number) : null;
+        if (_servers.TryGetValue(programs ?? "", out var server))
+            return server;
+
+        _servers[programs ?? ""] = server = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                Programs = programs,
+                Databases = [Stage.PooledDatabase, Stage.DirectDatabase],
+                Hba = PostgresOptions.HbaForStandbys,
+                Settings = new Dictionary<string, string>
+                {
+                    // Reads stay on the primary until the standby has the latest commit or rollback.
+                    ["synchronous_commit"] = "local",
+                    ["wal_writer_delay"] = "5ms",
+                    ["synchronous_standby_names"] = "*",
+                    ["log_min_messages"] = "fatal",
+                },
+            }
+        );
+        await using var admin = await server.ConnectAsync("postgres", Users.Admin);
+        await admin.ExecuteAsync(
+            Schema.Roles + (admin.PostgreSqlVersion.Major >= 15 ? Schema.ParameterPrivileges : "")
+        );
+        foreach (var database in (string[])[Stage.PooledDatabase, Stage.DirectDatabase])
+        {
+            await using var inside = await server.ConnectAsync(database, Users.Admin);
+            await inside.ExecuteAsync(Schema.Sql);
+        }
+
+        return server;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var server in _servers.Values)
+            await server.DisposeAsync();
+    }
+}

@@ -1,0 +1,90 @@
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>A setting that sequences change.</summary>
+/// <param name="Values">The first is valid, and serves as the startup value. The others include the database's default,
+/// other spellings, the empty string and invalid values.</param>
+internal sealed record Setting(string Name, params string[] Values)
+{
+    internal static readonly Setting Tenant = new("app.tenant", "acme", "blue", "", "", "nobody", "grün", @"it's a\b")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting Claims = new("app.claims", "sub", "", new string('x', 20_000));
+
+    internal static readonly Setting TimeZone = new("timezone", "Asia/Tokyo", "Europe/Paris", "UTC", "utc", "Nowhere")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting DateStyle = new("datestyle", "German", "ISO, DMY", "ISO, MDY", "ymd")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting SearchPath = new("search_path", "a", "b", "public", "b, a", "")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting Application = new("application_name", "shop", "it's", "") { IsInCockroach = true };
+
+    internal static readonly Setting Role = new("role", "clerk", "loader", "none", "none", "stranger")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting ReadOnly = new("default_transaction_read_only", "on", "off")
+    {
+        IsInCockroach = true,
+    };
+
+    internal static readonly Setting WorkMem = new("work_mem", "1MB", "2048", "4MB", "nonsense");
+
+    /// <summary>The login may change it, until that is revoked.</summary>
+    internal static readonly Setting Granted = new("log_parameter_max_length", "100", "-1");
+
+    /// <summary>Only the role <c>loader</c> may change it.</summary>
+    internal static readonly Setting Privileged = new("session_replication_role", "replica", "origin");
+
+    /// <summary>A session that has used a temporary table cannot change it.</summary>
+    internal static readonly Setting TempBuffers = new("temp_buffers", "16MB", "32MB");
+
+    internal static readonly Setting SessionUser = new("session_authorization", "clerk", "loader", "postgres");
+
+    /// <summary>CockroachDB's, which only SET changes.</summary>
+    internal static readonly Setting Tracing = new("tracing", "on", "off") { IsInCockroach = true };
+
+    /// <summary>Those that any sequence may combine.</summary>
+    internal static readonly Setting[] Common =
+    [
+        Tenant,
+        Claims,
+        TimeZone,
+        DateStyle,
+        SearchPath,
+        Application,
+        Role,
+        ReadOnly,
+        WorkMem,
+        Granted,
+        new("statement_timeout", "50s", "60000", "0") { IsInCockroach = true },
+        new("default_transaction_isolation", "repeatable read", "read committed", "serializable"),
+        new("client_encoding", "LATIN1", "UTF8", "unicode"),
+        new("standard_conforming_strings", "off", "on"),
+    ];
+
+    /// <summary>Those that have routines in the schema.</summary>
+    internal static readonly Setting[] All = [.. Common, Privileged, TempBuffers];
+
+    internal bool IsInCockroach { get; init; }
+
+    /// <summary>The name as part of a routine's name.</summary>
+    internal string Id => Name.Replace('.', '_');
+
+    internal string Read => $"current_setting('{Name}', true)";
+
+    internal KeyValuePair<string, string> AsParameter => new(Name, Values[0]);
+
+    internal string AsOption => $"-c {Name}={Values[0].Replace(" ", @"\ ", StringComparison.Ordinal)}";
+}

@@ -1,0 +1,31 @@
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>One SQL statement, with the data that must accompany it.</summary>
+internal sealed record Statement(string Sql)
+{
+    /// <summary>Values for its parameters. A statement that has any needs the extended protocol.</summary>
+    public string[] Values { get; init; } = [];
+
+    /// <summary>The rows that follow a COPY FROM STDIN. If empty, the client sends CopyFail.</summary>
+    public string? CopyData { get; init; }
+
+    /// <summary>
+    /// May reset a setting, so a Sync follows it: the manual lists that the rest of a batch would see the database's
+    /// value.
+    /// </summary>
+    public bool Resets { get; init; }
+
+    public bool ResetsInFunction => Resets && Sql.StartsWith("select", StringComparison.Ordinal);
+
+    public static implicit operator Statement(string sql) => new(sql);
+
+    public override string ToString() =>
+        Text.Shorten(Sql)
+        + (Values.Length == 0 ? "" : $" with ({string.Join(", ", Values.Select(value => $"'{Text.Shorten(value)}'"))})")
+        + CopyData switch
+        {
+            null => "",
+            "" => " <CopyFail>",
+            _ => $" <{CopyData.TrimEnd()}>",
+        };
+}
