@@ -138,12 +138,16 @@ internal sealed class ParameterValues
             return Count == 0 ? other : this;
 
         if (_merged is not { } known || !ReferenceEquals(known.Item1, other))
-        {
-            KeyValuePair<string, string>[] all = [.. other._items, .. _items.Where(item => other[item.Key] is null)];
-            _merged = known = new(other, all.Length == other.Count ? other : new ParameterValues(all));
-        }
+            _merged = known = new(other, Merge(other));
 
         return known.Item2;
+    }
+
+    /// <summary>Separate from <see cref="WithAll"/>, which would allocate the closure at every call.</summary>
+    private ParameterValues Merge(ParameterValues other)
+    {
+        KeyValuePair<string, string>[] all = [.. other._items, .. _items.Where(item => other[item.Key] is null)];
+        return all.Length == other.Count ? other : new ParameterValues(all);
     }
 
     /// <summary>The set with settings that have to be set or reset, whatever the next client wants.</summary>

@@ -27,6 +27,9 @@ internal sealed class ReadRoute
     private Member? _standby;
     private ReadSettings _settings = ReadSettings.None;
 
+    /// <summary>The values from which <see cref="_settings"/> was read.</summary>
+    private (ParameterValues Defaults, ParameterValues Overrides) _settingsSource;
+
     /// <summary>
     /// The transaction that the client has begun on the primary, in which it has run nothing yet; null if there is
     /// none, or if it cannot run on a standby.
@@ -106,14 +109,19 @@ internal sealed class ReadRoute
     internal bool MayMove =>
         Choice.IsFollowing ? _chosenFor == _session.Lease.Answers && !_beginsBlock : Transaction.MayMove;
 
-    /// <summary>The client's present settings for its reads.</summary>
-    internal ReadSettings Settings =>
-        ReferenceEquals(_settings.Made, Parameters)
-            ? _settings
-            : _settings = ReadSettings.Of(Parameters, _main.Database.Name);
+    /// <summary>The client's settings for its reads, as on the primary. A standby may have other defaults.</summary>
+    internal ReadSettings Settings
+    {
+        get
+        {
+            var (defaults, overrides) = (_main.Defaults, _session.Overrides);
+            if (_settingsSource.Defaults == defaults && _settingsSource.Overrides == overrides)
+                return _settings;
 
-    /// <summary>The client's settings as they are on the primary. A standby may have other defaults.</summary>
-    private ParameterValues Parameters => _main.Defaults.WithAll(_session.Overrides);
+            _settingsSource = (defaults, overrides);
+            return _settings = ReadSettings.Of(defaults.WithAll(overrides), _main.Database.Name);
+        }
+    }
 
     /// <summary>
     /// Creates the route for a client. Null if all its requests go to the primary, or to the hosts of its entry.

@@ -11,17 +11,16 @@ namespace Dcp.Server.Session;
 /// requests, clients with the same <c>dcp.session</c> see each other's writes, and <c>dcp.min_position</c> is a
 /// position in the log that the client's reads must include.
 /// </summary>
-/// <param name="Made">The settings from which this was read.</param>
 /// <param name="Session">Index in <see cref="SharedWrites"/>; -1 for none.</param>
 /// <param name="LeastPosition">The minimum position; 0 for none. No standby has the highest number, which stands for an
 /// unreadable position.</param>
-internal sealed record ReadSettings(ParameterValues? Made, int Session, ulong LeastPosition)
+internal sealed record ReadSettings(int Session, ulong LeastPosition)
 {
     private const string Position = "dcp.min_position";
     private const string Name = "dcp.session";
     private const string Place = "dcp.reads";
 
-    internal static ReadSettings None { get; } = new(null, -1, 0);
+    internal static ReadSettings None { get; } = new(-1, 0);
 
     /// <summary>The client has requested a standby, or the primary; null if it has not chosen.</summary>
     internal bool? WantsStandby { get; private init; }
@@ -37,7 +36,6 @@ internal sealed record ReadSettings(ParameterValues? Made, int Session, ulong Le
 
     internal static ReadSettings Of(ParameterValues settings, string database) =>
         new(
-            settings,
             settings[Name] is { Length: > 0 } name ? SharedWrites.PlaceOf($"{database} {name}") : -1,
             settings[Position] is not { Length: > 0 } position ? 0
                 : LogPosition.TryParse(position, out var least) ? least
