@@ -36,6 +36,9 @@ internal sealed class SequenceRun(Stage stage, Sequence sequence) : IDisposable
         yield return new Step.Connect(Sequence.Clients[0]);
         foreach (var _ in Sequence.Clients)
             yield return new Step.Send(Sequence.Clients[0], look);
+
+        foreach (var _ in Sequence.Clients)
+            yield return new Step.Send(Sequence.Clients[0], Pipeline.Query("select name from pg_prepared_statements"));
     }
 
     private Difference? Do(Step step)

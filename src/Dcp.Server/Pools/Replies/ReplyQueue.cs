@@ -113,6 +113,12 @@ internal sealed partial class ReplyQueue
         get => ref Place(_first);
     }
 
+    /// <summary>The number that the next request will get.</summary>
+    internal long NextNumber => _end;
+
+    /// <summary>The server is done with the request of this number.</summary>
+    internal bool IsPast(long number) => number < _first;
+
     /// <summary>Notes that a request has been sent.</summary>
     internal void Sent(Request request)
     {

@@ -13,7 +13,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatementLoans(ClientSession session, ClientStatements mine)
 {
-    private readonly List<byte[]> _lent = [];
+    /// <summary>The names that the server may have, with the number of the last request that lent each.</summary>
+    private readonly Dictionary<byte[], long> _lent = new(StatementName.Comparer);
 
     /// <summary>The server has names to forget.</summary>
     internal bool IsOpen => _lent.Count > 0;
@@ -24,26 +25,24 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
     internal bool IsShown(ReadOnlySpan<byte> name) => View != StatementViewState.Closed && IsLent(name);
 
     /// <summary>Notes a Parse with this name for a server that shows the client its statements.</summary>
-    internal void Show(byte[] name)
-    {
-        if (!IsLent(name))
-            _lent.Add(name);
-    }
+    internal void Show(ServerConnection server, byte[] name) => _lent[name] = server.Replies.NextNumber;
 
-    /// <summary>Closes the lent names, with the present batch or the next one.</summary>
+    /// <summary>
+    /// Closes the lent names, with the present batch or the next one. They still count as lent, because a batch that
+    /// has failed skips these messages.
+    /// </summary>
     internal void CloseAll(ServerConnection server)
     {
-        foreach (var name in _lent)
+        foreach (var name in _lent.Keys)
             Close(server, name);
-        _lent.Clear();
     }
 
     /// <summary>Marks all statements of the client as lent, and returns them for the server to prepare.</summary>
-    internal IReadOnlyCollection<ClientStatement> LendAll()
+    internal IReadOnlyCollection<ClientStatement> LendAll(ServerConnection server)
     {
         session.Counters.ServerParses += mine.Count;
         foreach (var named in mine.All)
-            _lent.Add(named.Name);
+            Show(server, named.Name);
         return [.. mine.All];
     }
 
@@ -69,8 +68,7 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
             Close(server, mention.Name);
             if (named is null)
                 continue;
-            if (!IsLent(mention.Name))
-                _lent.Add(mention.Name);
+            Show(server, mention.Name);
             session.Counters.ServerParses++;
             var earlier = mention.Prepares ? null : session.Statements!.On(server).Rewind(named);
             StatementHead.WriteParse(
@@ -128,7 +126,19 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
             || session.Lease.Break("could not close prepared statements", error);
     }
 
-    /// <summary>Forgets all loans, because the server has deallocated everything or is given up.</summary>
+    /// <summary>Handles a DEALLOCATE ALL or DISCARD ALL. Later requests of a pipeline lend names after it.</summary>
+    internal void Deallocated(ServerConnection server)
+    {
+        foreach (var (name, request) in _lent)
+        {
+            if (server.Replies.IsPast(request))
+                _lent.Remove(name);
+        }
+
+        View = StatementViewState.Closed;
+    }
+
+    /// <summary>Forgets all loans, because the server has closed them or is given up.</summary>
     internal void Forget()
     {
         _lent.Clear();
@@ -148,16 +158,7 @@ internal sealed class StatementLoans(ClientSession session, ClientStatements min
         server.Replies.Sent(new PendingRequest { Request = Request.Sync, IsHidden = true });
     }
 
-    private bool IsLent(ReadOnlySpan<byte> name)
-    {
-        foreach (var lent in _lent)
-        {
-            if (StatementName.Comparer.Equals(name, lent))
-                return true;
-        }
-
-        return false;
-    }
+    private bool IsLent(ReadOnlySpan<byte> name) => _lent.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
     /// <summary>Adds the names that these statements mention themselves.</summary>
     private List<Mention> WithTheirs(Mention[] mentions)

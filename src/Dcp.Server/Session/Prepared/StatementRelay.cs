@@ -252,7 +252,7 @@ internal sealed class StatementRelay(ClientSession session)
         Lend(server, named.Statement.Mentions);
         if (Loans is { View: StatementViewState.InUse })
         {
-            Loans.Show(named.Name);
+            Loans.Show(server, named.Name);
             Send(server, name, afterName);
             server.Replies.Sent(new PendingRequest { Request = Request.Parse, Named = named });
             return;

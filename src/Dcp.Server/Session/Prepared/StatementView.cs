@@ -39,7 +39,7 @@ internal static class StatementView
         var loans = session.FollowedStatements!.MakeLoans();
         CloseAll(server, loans);
         var error = await ServerQuery.SyncAsync(server);
-        var lent = error is null ? loans.LendAll() : [];
+        var lent = error is null ? loans.LendAll(server) : [];
         if (error is null && await LendAsync(server, lent) is not null)
         {
             // A statement that can no longer be prepared, for example because its table is gone, must not hide the
@@ -67,7 +67,7 @@ internal static class StatementView
         if (loans.View != StatementViewState.Closed || session.FollowedState is null || server.Replies.HasEarlier)
             return;
         CloseAll(server, loans);
-        Prepare(server, loans.LendAll());
+        Prepare(server, loans.LendAll(server));
         loans.View = StatementViewState.InUse;
     }
 

@@ -334,7 +334,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (CommandTag.TakesAllStatements(tag))
         {
             server.Replies.Deallocated(_statements?.Mine);
-            _statements?.Loans?.Forget();
+            _statements?.Loans?.Deallocated(server);
         }
 
         if (CommandTag.ChangesSchema(tag))
