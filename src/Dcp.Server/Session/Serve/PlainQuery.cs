@@ -244,33 +244,18 @@ internal static class PlainQuery
     /// <summary>Passes on the answer if it is complete, and contains nothing but rows and their number.</summary>
     private static bool TryAnswer(ClientSession session, ServerConnection server)
     {
+        if (server.OwesReports || session.Connection.IsCongested || session.Host.IsSuspended)
+            return false;
+
         var input = server.Connection!.Input;
-        var lease = session.Lease;
-        var hasQuestion = lease.AskedWithin is not null;
-        var own = LengthOfOrdinary(input, server.Replies.First, server.Replies.Count - (hasQuestion ? 2 : 0));
-        var asked = hasQuestion && own > 0 ? LengthOfOrdinary(input[own..], Request.Bind, count: 3) : 0;
-        var length = own + asked + ReadyLength;
-        if (
-            own == 0
-            || hasQuestion != asked > 0
-            || input[(own + asked)..] is not [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-            || (length != input.Length && lease.AskedAhead is null)
-            || server.OwesReports
-            || session.Connection.IsCongested
-            || session.Host.IsSuspended
-        )
+        var length = session.Lease.AskedWithin is null
+            ? WriteAnswer(session, server.Replies, input)
+            : WriteAnswerWithoutState(session, server.Replies, input);
+        if (length == 0)
             return false;
 
         var status = (TransactionStatus)input[length - 1];
-        if (hasQuestion)
-        {
-            lease.AnswerWithin = new StateAnswer(RowsOf(input.Slice(own, asked)));
-            session.Connection.Write(input[..own]);
-        }
-
-        session.Connection.Write(input[(hasQuestion ? own + asked : 0)..length]);
         session.Connection.Flush();
-        session.Counters.Sent += length - asked;
         server.Connection.Consume(length);
         if (server.Replies.First == Request.Query)
             server.Replies.QueryDone(status);
@@ -280,6 +265,39 @@ internal static class PlainQuery
         session.Lease.Answered(queries: 1, transactions: status == TransactionStatus.Idle ? 1 : 0);
         return true;
     }
+
+    /// <summary>Returns the number of bytes taken from the input; 0 if the answer is not ordinary.</summary>
+    private static int WriteAnswer(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
+    {
+        var own = LengthOfOrdinary(input, replies.First, replies.Count);
+        if (own == 0 || !IsEnd(session, input[own..]))
+            return 0;
+
+        var length = own + ReadyLength;
+        session.Connection.Write(input[..length]);
+        session.Counters.Sent += length;
+        return length;
+    }
+
+    /// <summary>The same for a batch that ends with dcp's state question, whose rows the lease keeps.</summary>
+    private static int WriteAnswerWithoutState(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
+    {
+        var own = LengthOfOrdinary(input, replies.First, replies.Count - 2);
+        var asked = own > 0 ? LengthOfOrdinary(input[own..], Request.Bind, count: 3) : 0;
+        if (asked == 0 || !IsEnd(session, input[(own + asked)..]))
+            return 0;
+
+        session.Lease.AnswerWithin = new StateAnswer(RowsOf(input.Slice(own, asked)));
+        session.Connection.Write(input[..own]);
+        session.Connection.Write(input.Slice(own + asked, ReadyLength));
+        session.Counters.Sent += own + ReadyLength;
+        return own + asked + ReadyLength;
+    }
+
+    /// <summary>A ReadyForQuery without a failure, followed only by the answer to a question of dcp's own.</summary>
+    private static bool IsEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
+        rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
+        && (rest.Length == ReadyLength || session.Lease.AskedAhead is not null);
 
     private static List<string?[]> RowsOf(ReadOnlySpan<byte> answer)
     {
