@@ -10,9 +10,9 @@ namespace Dcp.Simulation;
 public sealed class MemoryReactor : Reactor
 {
     private readonly MemoryTransport _transport;
-    private readonly List<Connection> _sends = [];
+    private readonly List<Slot<Connection>> _sends = [];
     private readonly ConcurrentQueue<IMemoryEnd> _arrived = new();
-    private readonly List<IMemoryEnd> _work = [];
+    private readonly List<Slot<IMemoryEnd>> _work = [];
     private readonly HashSet<Connection> _open = [];
     private readonly MemoryLoop _loop;
 
@@ -70,7 +70,7 @@ public sealed class MemoryReactor : Reactor
         return done.Task;
     }
 
-    internal override void QueueSend(Connection connection) => _sends.Add(connection);
+    internal override void QueueSend(Connection connection) => _sends.Add(new(connection));
 
     internal void Add(Connection connection)
     {
@@ -143,7 +143,7 @@ public sealed class MemoryReactor : Reactor
         RunPosted();
         Collect();
         for (var i = 0; i < _work.Count; i++)
-            Look(_work[i]);
+            Look(_work[i].Item);
         _work.Clear();
         SendAll();
     }
@@ -171,7 +171,7 @@ public sealed class MemoryReactor : Reactor
                 break;
             default:
                 var at = Chance.Pick(_work.Count);
-                var end = _work[at];
+                var end = _work[at].Item;
                 _work.RemoveAt(at);
                 Look(end);
                 break;
@@ -181,7 +181,7 @@ public sealed class MemoryReactor : Reactor
     private void Collect()
     {
         for (var n = _arrived.Count; n > 0 && _arrived.TryDequeue(out var end); n--)
-            _work.Add(end);
+            _work.Add(new(end));
     }
 
     private void Look(IMemoryEnd end)
@@ -199,9 +199,14 @@ public sealed class MemoryReactor : Reactor
         {
             var at = i + Chance.Pick(_sends.Count - i);
             (_sends[i], _sends[at]) = (_sends[at], _sends[i]);
-            _sends[i].SendQueued();
+            _sends[i].Item.SendQueued();
         }
 
         _sends.Clear();
     }
+
+    /// <summary>
+    /// Spares a list the type check at each store. Its cost differs between builds and would blur instruction counts.
+    /// </summary>
+    private readonly record struct Slot<T>(T Item);
 }
