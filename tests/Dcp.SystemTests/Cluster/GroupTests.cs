@@ -166,6 +166,15 @@ public sealed class GroupTests(PostgresFixture postgres)
         await using Load first = new(one, databases[0], Total);
         await using Load second = new(two, databases[1], Total);
 
+        // The node whose load begins first has a larger share for a moment, and later shrinks only to the new one.
+        foreach (var (node, name) in ((ClusterPooler, string)[])[(one, "ha1"), (two, "ha2")])
+        {
+            await node.WaitForAsync("SHOW BUDGET", budget =>
+                budget.Contains($"|{name}|12|3|3|6|", StringComparison.Ordinal)
+            );
+            (await node.ConsoleAsync("RECONNECT")).EnsureSuccess();
+        }
+
         // 3 of 12 are guaranteed to each node, and the rest is divided fairly. Each node keeps one for its other
         // database.
         await one.WaitForAsync("SHOW BUDGET", budget =>
