@@ -21,11 +21,11 @@ public sealed partial class InstructionTests : IDisposable
 
     // Two native builds of the same source differ by up to 400.
     [Theory]
-    [InlineData("simple", 1, 7_100)]
-    [InlineData("simple", 16, 6_400)]
-    [InlineData("simple", 64, 7_100)]
-    [InlineData("extended", 16, 10_100)]
-    [InlineData("prepared", 16, 9_300)]
+    [InlineData("simple", 1, 6_950)]
+    [InlineData("simple", 16, 6_250)]
+    [InlineData("simple", 64, 6_900)]
+    [InlineData("extended", 16, 9_750)]
+    [InlineData("prepared", 16, 9_000)]
     public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int most)
     {
         var dcp = await DcpBinary.PathAsync();
