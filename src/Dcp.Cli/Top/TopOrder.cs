@@ -8,3 +8,16 @@ internal enum TopOrder
     Clients,
     Name,
 }
+
+internal static class TopOrderLabels
+{
+    internal static string ToLabel(this TopOrder order) =>
+        order switch
+        {
+            TopOrder.Waiting => "waiting",
+            TopOrder.Transactions => "transactions",
+            TopOrder.Clients => "clients",
+            TopOrder.Name => "name",
+            _ => throw new ArgumentOutOfRangeException(nameof(order)),
+        };
+}

@@ -169,7 +169,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             return $"filter: {_filter}_   Enter to apply, Esc to clear";
         var filter = _filter.Length > 0 ? $"filter: {_filter} (Esc to clear)" : "/ filter";
         var more = below > 0 || _scroll > 0 ? $"   {below} more lines: arrows, PgDn" : "";
-        return $"q quit   s sorted by {_order.ToString().ToLowerInvariant()}   {filter}{more}";
+        return $"q quit   s sorted by {_order.ToLabel()}   {filter}{more}";
     }
 
     private string Time() => clock.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);

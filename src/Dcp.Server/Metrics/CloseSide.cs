@@ -9,3 +9,15 @@ internal enum CloseSide
     /// <summary>A client of a frontend.</summary>
     Frontend,
 }
+
+internal static class CloseSideLabels
+{
+    internal static string ToLabel(this CloseSide side) =>
+        side switch
+        {
+            CloseSide.Client => "client",
+            CloseSide.Server => "server",
+            CloseSide.Frontend => "frontend",
+            _ => throw new ArgumentOutOfRangeException(nameof(side)),
+        };
+}

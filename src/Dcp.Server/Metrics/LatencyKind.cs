@@ -20,3 +20,17 @@ internal enum LatencyKind
     /// <summary>Opening a server: connection, encryption and login.</summary>
     ServerLogin,
 }
+
+internal static class LatencyKindLabels
+{
+    internal static string ToLabel(this LatencyKind kind) =>
+        kind switch
+        {
+            LatencyKind.Login => "login",
+            LatencyKind.Wait => "wait",
+            LatencyKind.Server => "server",
+            LatencyKind.Total => "total",
+            LatencyKind.ServerLogin => "server_login",
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
+}

@@ -69,3 +69,29 @@ internal enum ProblemKind
     /// <summary>Clients give up while they wait.</summary>
     Overload,
 }
+
+internal static class ProblemKindLabels
+{
+    internal static string ToLabel(this ProblemKind kind) =>
+        kind switch
+        {
+            ProblemKind.Log => "log",
+            ProblemKind.Listen => "listen",
+            ProblemKind.Dns => "dns",
+            ProblemKind.Database => "database",
+            ProblemKind.Files => "files",
+            ProblemKind.Hosts => "hosts",
+            ProblemKind.Config => "config",
+            ProblemKind.Password => "password",
+            ProblemKind.State => "state",
+            ProblemKind.Audit => "audit",
+            ProblemKind.Login => "login",
+            ProblemKind.Pool => "pool",
+            ProblemKind.Busy => "busy",
+            ProblemKind.Transaction => "transaction",
+            ProblemKind.Lock => "lock",
+            ProblemKind.Pinned => "pinned",
+            ProblemKind.Overload => "overload",
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
+}

@@ -69,7 +69,7 @@ internal sealed class PoolSteering(SizeBounds bounds)
             $"{pool.Database.Name}/{pool.User.Name}",
             _told,
             Controller.Center,
-            Controller.Phase.ToString().ToLowerInvariant(),
+            Controller.Phase.ToLabel(),
             Controller.Throughput,
             Controller.Elasticity,
             Signal.Text

@@ -18,3 +18,17 @@ internal enum SizePhase
     /// <summary>The database was overloaded, so the size was just reduced.</summary>
     BackingOff,
 }
+
+internal static class SizePhaseLabels
+{
+    internal static string ToLabel(this SizePhase phase) =>
+        phase switch
+        {
+            SizePhase.Unused => "unused",
+            SizePhase.Growing => "growing",
+            SizePhase.Probing => "probing",
+            SizePhase.Resting => "resting",
+            SizePhase.BackingOff => "backingoff",
+            _ => throw new ArgumentOutOfRangeException(nameof(phase)),
+        };
+}

@@ -11,3 +11,15 @@ internal enum AdminState
     /// <summary>Out of service, and not checked.</summary>
     Maint,
 }
+
+internal static class AdminStateLabels
+{
+    internal static string ToLabel(this AdminState state) =>
+        state switch
+        {
+            AdminState.Ready => "ready",
+            AdminState.Drain => "drain",
+            AdminState.Maint => "maint",
+            _ => throw new ArgumentOutOfRangeException(nameof(state)),
+        };
+}

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Config;
 using Microsoft.AspNetCore.Http;
 
 namespace Dcp.Server.Web;
@@ -40,7 +41,7 @@ internal sealed class LoginPages(WebAccess access, IPoolerControl control)
     internal static Task MeAsync(HttpContext context, WebIdentity identity) => Reply.ObjectAsync(context, json =>
         {
             json.WriteString("name", identity.Name);
-            json.WriteString("role", identity.Role.ToString().ToLowerInvariant());
+            json.WriteString("role", identity.Role.ToLabel());
             json.WriteString("csrf", identity.Session?.Csrf);
         });
 

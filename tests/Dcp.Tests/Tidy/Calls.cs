@@ -4,7 +4,7 @@ using System.Reflection.Emit;
 
 namespace Dcp.Tests.Tidy;
 
-/// <summary>Finds the project's own types that a type calls, from its compiled code.</summary>
+/// <summary>Finds the types and methods that a type uses, from its compiled code.</summary>
 internal static class Calls
 {
     private const BindingFlags Own =
@@ -21,13 +21,18 @@ internal static class Calls
 
     /// <summary>Types that the compiler creates for lambdas and async methods count as part of the type.</summary>
     internal static IEnumerable<Type> Of(Type type) =>
-        type.GetMethods(Own)
-            .Concat<MethodBase>(type.GetConstructors(Own))
-            .SelectMany(Of)
+        MethodsOf(type)
+            .SelectMany(OperandsOf)
+            .Select(operand => (operand.Member as MethodBase)?.DeclaringType)
+            .OfType<Type>()
             .Concat(type.GetNestedTypes(Own).SelectMany(Of))
             .Distinct();
 
-    private static IEnumerable<Type> Of(MethodBase method)
+    internal static IEnumerable<MethodBase> MethodsOf(Type type) =>
+        type.GetMethods(Own).Concat<MethodBase>(type.GetConstructors(Own));
+
+    /// <summary>The instructions of a method that refer to a method or a type.</summary>
+    internal static IEnumerable<(OpCode Code, MemberInfo Member)> OperandsOf(MethodBase method)
     {
         if (method.GetMethodBody()?.GetILAsByteArray() is not { } body)
             yield break;
@@ -35,16 +40,14 @@ internal static class Calls
         {
             var code = s_codes[body[at] == 0xFE ? (short)(0xFE00 | body[at + 1]) : body[at]];
             at += code.Size;
-            if (code.OperandType == OperandType.InlineMethod)
+            if (code.OperandType is OperandType.InlineMethod or OperandType.InlineType)
             {
-                var token = BinaryPrimitives.ReadInt32LittleEndian(body.AsSpan(at));
-                var called = method.Module.ResolveMethod(
-                    token,
+                var member = method.Module.ResolveMember(
+                    BinaryPrimitives.ReadInt32LittleEndian(body.AsSpan(at)),
                     method.DeclaringType!.GetGenericArguments(),
                     method.IsGenericMethod ? method.GetGenericArguments() : null
                 );
-                if (called?.DeclaringType is { } owner)
-                    yield return owner;
+                yield return (code, member!);
             }
 
             at += code.OperandType switch

@@ -165,7 +165,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
                 await LabFaults.CutAsync(host, "db");
                 break;
             default:
-                throw new InvalidOperationException($"{fault} cannot be injected by this method");
+                throw new InvalidOperationException(
+                    $"{DrillFaultNames.NameOf(fault)} cannot be injected by this method"
+                );
         }
     }
 

@@ -1,3 +1,5 @@
+using Dcp.Server.Metrics;
+
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The reasons for closed connections since the start, with their number.</summary>
@@ -10,7 +12,5 @@ internal sealed class ClosesShow()
     )
 {
     private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        call.Host.Log.Closes.All.Select(entry =>
-            new[] { entry.Side.ToString().ToLowerInvariant(), entry.Reason, Cell.Of(entry.Count) }
-        );
+        call.Host.Log.Closes.All.Select(entry => new[] { entry.Side.ToLabel(), entry.Reason, Cell.Of(entry.Count) });
 }

@@ -26,14 +26,7 @@ internal sealed class HistogramsShow()
         let counts = pool.LatenciesOf(kind).Counts
         from bucket in Enumerable.Range(0, counts.Count)
         where counts[bucket] > 0
-        select new[]
-        {
-            pool.Database.Name,
-            pool.User.Name,
-            LatenciesShow.Word(kind),
-            Bound(bucket),
-            Cell.Of(counts[bucket]),
-        };
+        select new[] { pool.Database.Name, pool.User.Name, kind.ToLabel(), Bound(bucket), Cell.Of(counts[bucket]) };
 
     /// <summary>Null for values above all bounds.</summary>
     private static string? Bound(int bucket) =>

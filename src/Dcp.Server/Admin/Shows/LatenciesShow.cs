@@ -27,14 +27,11 @@ internal sealed class LatenciesShow()
         from kind in Latencies.Kinds
         select Row(pool, kind, pool.LatenciesOf(kind));
 
-    internal static string Word(LatencyKind kind) =>
-        kind == LatencyKind.ServerLogin ? "server_login" : kind.ToString().ToLowerInvariant();
-
     private static string?[] Row(Pool pool, LatencyKind kind, LatencyFigures figures) =>
         [
             pool.Database.Name,
             pool.User.Name,
-            Word(kind),
+            kind.ToLabel(),
             Cell.Of(figures.Count),
             Microseconds(figures.Count == 0 ? 0 : figures.SumSeconds / figures.Count),
             Microseconds(figures.Quantile(0.5)),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Server.Pools;
+using Dcp.Server.Sizing;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -38,7 +39,7 @@ internal sealed class PoolSizesShow()
             Cell.Of(controller.Center),
             Cell.Of(controller.Bounds.Least),
             Cell.Of(controller.Bounds.Most),
-            controller.Phase.ToString().ToLowerInvariant(),
+            controller.Phase.ToLabel(),
             Text(controller.Throughput, "0.0"),
             Text(controller.Elasticity, "0.00"),
             Text(steering.Signal.Pressure, "0.00"),

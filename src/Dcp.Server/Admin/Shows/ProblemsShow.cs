@@ -1,3 +1,5 @@
+using Dcp.Server.Metrics;
+
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The problems on this host, present and past, since the start.</summary>
@@ -24,7 +26,7 @@ internal sealed class ProblemsShow()
         call.Host.Log.Problems.All.Select(problem =>
             new[]
             {
-                problem.Kind.ToString().ToLowerInvariant(),
+                problem.Kind.ToLabel(),
                 problem.Subject,
                 Cell.Of(problem.Since),
                 problem.Until is { } until ? Cell.Of(until) : null,

@@ -55,7 +55,7 @@ internal sealed class TargetsShow()
             member.Name,
             member.EndPoint?.ToString() ?? $"{member.Entry.Target} (not resolved)",
             Status(member),
-            member.Wanted.ToString().ToLowerInvariant(),
+            member.Wanted.ToLabel(),
             member.Weight(clock, clock.GetTimestamp()).ToString("0.##", CultureInfo.InvariantCulture),
             Cell.Of(member.Entry.Backup),
             Cell.Of(member.Active),

@@ -34,7 +34,7 @@ internal sealed class BalanceValueKind(params BalanceKind[] allowed) : ValueKind
         }
         foreach (var kind in allowed)
         {
-            if (word != Word(kind) && !word.Equals(kind.ToString(), StringComparison.OrdinalIgnoreCase))
+            if (word != Word(kind) && word != kind.ToLabel())
                 continue;
             value = new BalanceChoice(kind, draws);
             return true;
@@ -47,6 +47,5 @@ internal sealed class BalanceValueKind(params BalanceKind[] allowed) : ValueKind
             ? $"random({value.Draws})"
             : Word(value.Kind);
 
-    private string Word(BalanceKind kind) =>
-        kind == BalanceKind.RoundRobin && IsLibpq ? "round-robin" : kind.ToString().ToLowerInvariant();
+    private string Word(BalanceKind kind) => kind == BalanceKind.RoundRobin && IsLibpq ? "round-robin" : kind.ToLabel();
 }

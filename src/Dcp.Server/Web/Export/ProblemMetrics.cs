@@ -14,7 +14,7 @@ internal static class ProblemMetrics
             "Current problems, as listed by SHOW PROBLEMS."
         );
         foreach (var kind in Enum.GetValues<ProblemKind>())
-            now.Add(problems.NowOf(kind), ("kind", kind.ToString().ToLowerInvariant()));
+            now.Add(problems.NowOf(kind), ("kind", kind.ToLabel()));
         MetricFamily lost = new("dcp.log.lost", "{line}", MetricType.Counter, "Log lines that could not be written.");
         lost.Add(problems.CountOf(ProblemKind.Log));
         return [now, lost];

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Metrics;
 
 namespace Dcp.Server.Web.Export;
 
@@ -17,7 +18,7 @@ internal static class ProcessMetrics
             "Closed connections by side and reason."
         );
         foreach (var (side, reason, count) in host.Log.Closes.All)
-            closed.Add(count, ("side", side.ToString().ToLowerInvariant()), ("reason", reason));
+            closed.Add(count, ("side", side.ToLabel()), ("reason", reason));
         return
         [
             build,

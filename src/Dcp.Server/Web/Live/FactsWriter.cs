@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
+using Dcp.Server.Metrics;
 
 namespace Dcp.Server.Web.Live;
 
@@ -24,7 +25,7 @@ internal sealed class FactsWriter(IPoolerControl control)
             control.Host.Log.Problems.All.Where(problem => problem.Until is null),
             (json, problem) =>
             {
-                json.WriteString("kind", problem.Kind.ToString().ToLowerInvariant());
+                json.WriteString("kind", problem.Kind.ToLabel());
                 json.WriteString("subject", problem.Subject);
                 json.WriteString("text", problem.Text);
             }

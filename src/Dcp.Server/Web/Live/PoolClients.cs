@@ -104,7 +104,15 @@ internal sealed class PoolClients(SessionHost host, Diagnoses diagnoses)
         internal void Write(Utf8JsonWriter json)
         {
             json.WriteNumber("id", Id);
-            json.WriteString("state", State.ToString().ToLowerInvariant());
+            json.WriteString(
+                "state",
+                State switch
+                {
+                    State.Active => "active",
+                    State.Waiting => "waiting",
+                    _ => "idle",
+                }
+            );
             json.WriteBoolean("transaction", InTransaction);
             json.WriteNumber("sinceMs", Math.Round(Math.Max(0, SinceMs)));
             json.WriteNumber("connectedMs", Math.Round(Math.Max(0, ConnectedMs)));

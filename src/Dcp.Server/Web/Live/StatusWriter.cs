@@ -99,7 +99,8 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
     /// <summary>Writes the non-empty buckets, as pairs of number and count.</summary>
     private static void WriteLatency(Utf8JsonWriter json, LatencyKind kind, LatencyFigures figures)
     {
-        json.WriteStartArray(kind.ToString().ToLowerInvariant());
+        // This key was released without the underscore that the console has.
+        json.WriteStartArray(kind == LatencyKind.ServerLogin ? "serverlogin" : kind.ToLabel());
         for (var i = 0; i < figures.Counts.Count; i++)
         {
             if (figures.Counts[i] == 0)
@@ -113,7 +114,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
 
     private static void WriteDiagnosis(Utf8JsonWriter json, Problem problem)
     {
-        json.WriteString("kind", problem.Kind.ToString().ToLowerInvariant());
+        json.WriteString("kind", problem.Kind.ToLabel());
         json.WriteString("subject", problem.Subject);
         json.WriteString("text", problem.Text);
         json.WriteString("advice", problem.Advice);
@@ -128,7 +129,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
 
     private static void WriteClose(Utf8JsonWriter json, (CloseSide Side, string Reason, long Count) close)
     {
-        json.WriteString("side", close.Side.ToString().ToLowerInvariant());
+        json.WriteString("side", close.Side.ToLabel());
         json.WriteString("reason", close.Reason);
         json.WriteNumber("count", close.Count);
     }

@@ -31,7 +31,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("address", member.EndPoint?.ToString());
         json.WriteString("status", TargetsShow.Status(member));
         json.WriteBoolean("up", member.IsUp);
-        json.WriteString("admin", member.Wanted.ToString().ToLowerInvariant());
+        json.WriteString("admin", member.Wanted.ToLabel());
         json.WriteNumber("weight", Math.Round(member.Weight(clock, clock.GetTimestamp()), 2));
         json.WriteBoolean("backup", member.Entry.Backup);
         json.WriteNumber("connections", member.Active);

@@ -21,3 +21,18 @@ public enum BalanceKind
     /// <summary>Pools only: stay with a target until it fails (libpq's load_balance_hosts = disable).</summary>
     Disable,
 }
+
+internal static class BalanceKindLabels
+{
+    internal static string ToLabel(this BalanceKind kind) =>
+        kind switch
+        {
+            BalanceKind.RoundRobin => "roundrobin",
+            BalanceKind.LeastConn => "leastconn",
+            BalanceKind.First => "first",
+            BalanceKind.Source => "source",
+            BalanceKind.Random => "random",
+            BalanceKind.Disable => "disable",
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
+}

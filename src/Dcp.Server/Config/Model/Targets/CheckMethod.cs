@@ -53,8 +53,12 @@ public sealed record CheckMethod(CheckKind Kind, int? Port = null, string Path =
         {
             CheckKind.None => "off",
             CheckKind.Http => $"{(IsTls ? "https" : "http")}://{port}{Path}",
-            _ when Port is not null => $"{Kind.ToString().ToLowerInvariant()}://{port}",
-            _ => Kind.ToString().ToLowerInvariant(),
+            CheckKind.Tcp => WithPort("tcp"),
+            CheckKind.Pgsql => WithPort("pgsql"),
+            CheckKind.Query => WithPort("query"),
+            _ => throw new InvalidOperationException("Unknown kind of check."),
         };
+
+        string WithPort(string word) => Port is null ? word : $"{word}://{port}";
     }
 }

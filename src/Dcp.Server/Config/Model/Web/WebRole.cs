@@ -9,3 +9,14 @@ public enum WebRole
     /// <summary>May also act: pause, resume, drain, reload, kill.</summary>
     Operator,
 }
+
+internal static class WebRoleLabels
+{
+    internal static string ToLabel(this WebRole role) =>
+        role switch
+        {
+            WebRole.Viewer => "viewer",
+            WebRole.Operator => "operator",
+            _ => throw new ArgumentOutOfRangeException(nameof(role)),
+        };
+}
