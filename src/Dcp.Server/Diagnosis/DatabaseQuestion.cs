@@ -38,8 +38,8 @@ internal static class DatabaseQuestion
     {
         var (host, own) = SideConnection.ChooseHost(pool);
         DatabaseView view = new(host, pool.Reactors[0].Clock.GetTimestamp());
-        if (own.Any(server => server.IsCockroach))
-            return view with { Failure = "this is not supported on CockroachDB" };
+        if (own.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
+            return view with { Failure = $"this is not supported on {other.Dialect.Name}" };
         var (session, failure) = await SideConnection.OpenAsync(pool, host);
         if (session is null)
             return view with { Failure = failure };

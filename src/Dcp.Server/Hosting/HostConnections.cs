@@ -25,7 +25,7 @@ internal static class HostConnections
         List<ConfigProblem> problems = [];
         foreach (var group in HostGroup.Of(config))
         {
-            if (group.Entries.Any(entry => entry.Flavor == Flavor.CockroachDb))
+            if (group.Entries.Any(entry => !entry.Dialect.HasActivityViews))
                 continue;
             var (allowed, reason) = asks ? await AskAsync(config, group) : (null, null);
             if (reason is not null)

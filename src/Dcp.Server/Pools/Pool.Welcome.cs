@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 
 namespace Dcp.Server.Pools;
@@ -131,9 +132,13 @@ internal sealed partial class Pool
     /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
     private void LogFlavor(ServerConnection server)
     {
-        if (Database.IsCockroachLogged || Database.Config.Flavor != Config.Flavor.Auto || !server.IsCockroach)
+        if (
+            Database.DetectedDialect == Dialect.CockroachDb
+            || Database.Config.Flavor != Flavor.Auto
+            || server.Dialect != Dialect.CockroachDb
+        )
             return;
-        Database.IsCockroachLogged = true;
+        Database.DetectedDialect = Dialect.CockroachDb;
         Set.Log.IsCockroach(Database.Name);
     }
 

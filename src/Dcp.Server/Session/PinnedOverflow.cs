@@ -121,8 +121,8 @@ internal sealed class PinnedOverflow(SessionHost host)
     private static async Task<(int Headroom, string? Obstacle)> AskHeadroomAsync(Pool pool)
     {
         var (target, servers) = SideConnection.ChooseHost(pool);
-        if (servers.Any(server => server.IsCockroach))
-            return (0, "this is not supported on CockroachDB");
+        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
+            return (0, $"this is not supported on {other.Dialect.Name}");
         var (session, refusal) = await SideConnection.OpenAsync(pool, target);
         if (session is null)
             return (0, refusal);

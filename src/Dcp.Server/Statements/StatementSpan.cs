@@ -27,5 +27,6 @@ internal sealed record StatementSpan(StatementOwner Owner, KnownShape Shape)
     /// <summary>0 for a Unix socket.</summary>
     internal int Port { get; init; }
 
-    internal bool IsCockroach { get; init; }
+    /// <summary>The database product, as OpenTelemetry names it.</summary>
+    internal string SystemName { get; init; } = "";
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
@@ -38,7 +39,7 @@ public sealed class ResetTextTests
         startup.Runs(
             TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare),
             isAlone: true,
-            isCockroach: false
+            Dialect.PostgreSql
         );
         startup.Answered(RelayEvents.Reset);
 

@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 using Dcp.Tests.Simulation.Scripted;
 
@@ -153,7 +154,7 @@ public sealed class KnownEffectsTests
         world.Database.Schema.Functions = [new("enter", "begin perform set_config('app.tenant', 'a', false); end")];
         world.Login().Ask("echo enter(1)");
 
-        Assert.Equal([StateQuestion.OfOne("app.tenant", isCockroach: false)], world.Database.ExecutedOf("SELECT 's'"));
+        Assert.Equal([StateQuestion.OfOne("app.tenant", Dialect.PostgreSql)], world.Database.ExecutedOf("SELECT 's'"));
         Assert.Equal(0, Cleanings(world));
         world.AssertClean();
     }

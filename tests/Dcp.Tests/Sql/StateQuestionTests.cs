@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
@@ -9,13 +10,13 @@ public sealed class StateQuestionTests
     {
         Assert.Contains(
             "pg_listening_channels",
-            StateQuestion.Of(StateEffects.Listens, [], isCockroach: false),
+            StateQuestion.Of(StateEffects.Listens, [], Dialect.PostgreSql),
             StringComparison.Ordinal
         );
-        Assert.Equal("SELECT '','','' WHERE false", StateQuestion.Of(StateEffects.Listens, [], isCockroach: true));
+        Assert.Equal("SELECT '','','' WHERE false", StateQuestion.Of(StateEffects.Listens, [], Dialect.CockroachDb));
         Assert.DoesNotContain(
             "pg_listening_channels",
-            StateQuestion.Of(StateEffects.Listens | StateEffects.Settings, [], isCockroach: true),
+            StateQuestion.Of(StateEffects.Listens | StateEffects.Settings, [], Dialect.CockroachDb),
             StringComparison.Ordinal
         );
     }

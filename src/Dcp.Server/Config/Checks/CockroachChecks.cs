@@ -11,15 +11,18 @@ internal static class CockroachChecks
     {
         Size(config, database, problems);
         var settings = config.SettingsOf(database);
-        var isCockroach = database.Flavor == Flavor.CockroachDb;
-        if (isCockroach && settings.PoolMode == PoolMode.Session && !settings.MovesSessions)
+        var dialect = database.Dialect;
+        if (dialect.DrainsNodes && settings.PoolMode == PoolMode.Session && !settings.MovesSessions)
             problems.Warning(
                 "with pool_mode = session and move_sessions = 0, clients are disconnected when their node drains; use "
                     + "pool_mode = transaction to move them without errors"
             );
-        if (settings.MovesSessions && !isCockroach)
+        if (settings.MovesSessions && !dialect.CanMigrateSessions)
             problems.Error("move_sessions requires flavor=cockroachdb: other databases cannot migrate sessions");
-        if ((database.FollowerReads || settings.QualityOfService == QualityOfService.Critical) && !isCockroach)
+        if (
+            (database.FollowerReads && !dialect.HasFollowerReads)
+            || (settings.QualityOfService == QualityOfService.Critical && !dialect.HasQualityOfService)
+        )
             problems.Error(
                 $"{(database.FollowerReads ? "follower_reads" : "quality_of_service=critical")} requires "
                     + "flavor=cockroachdb: other databases do not support it"
@@ -30,7 +33,7 @@ internal static class CockroachChecks
             problems.Warning(
                 "node_list=cluster is set without check, so an unreachable node is detected only when logins fail"
             );
-        if (database.VirtualClusters.Names.Count > 0 && database.Flavor == Flavor.PostgreSql)
+        if (database.VirtualClusters.Names.Count > 0 && database.Flavor != Flavor.Auto && !dialect.HasVirtualClusters)
             problems.Error("virtual_clusters requires flavor=cockroachdb: other databases do not support it");
         foreach (
             var cluster in database.VirtualClusters.Names.Where(cluster =>
@@ -41,7 +44,7 @@ internal static class CockroachChecks
                 $"virtual_clusters: invalid name \"{cluster}\"; use up to {VirtualCluster.LongestName} lowercase "
                     + "letters, digits and hyphens, with no leading hyphen"
             );
-        if (settings.RunsDrained && !isCockroach)
+        if (settings.RunsDrained && !dialect.DrainsNodes)
             problems.Error(
                 "retry_drained requires flavor=cockroachdb: other databases may also disconnect in the middle of a "
                     + "request"

@@ -14,7 +14,7 @@ internal static class IdentityChecks
             return;
         if (!setting.Contains('.', StringComparison.Ordinal))
             problems.Error("identity_setting must contain a dot, such as app.user");
-        if (database.Flavor == Flavor.CockroachDb)
+        if (!database.Dialect.SupportsSignedIdentity)
             problems.Error("identity_setting is supported only on PostgreSQL");
         if (config.Pooler.AuthType is AuthType.Any or AuthType.Trust)
             problems.Warning("identity_setting is not reliable: this auth_type does not authenticate clients");

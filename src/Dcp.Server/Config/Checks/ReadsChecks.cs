@@ -6,7 +6,7 @@ internal static class ReadsChecks
     internal static void Check(DcpConfig config, DatabaseConfig database, EntryProblems problems)
     {
         var reads = database.Reads;
-        if (database.Flavor == Flavor.CockroachDb)
+        if (database.Dialect.HasFollowerReads)
         {
             if (reads.Mode != ReadsMode.Off && !database.FollowerReads)
                 problems.Error(

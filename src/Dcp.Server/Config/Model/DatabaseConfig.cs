@@ -86,16 +86,21 @@ public sealed record DatabaseConfig
     public SessionAttrs SessionAttrs =>
         GivenSessionAttrs
         ?? (
-            Reads.IsSwitchedOff && Targets.Count > 1 && Flavor != Flavor.CockroachDb
-                ? SessionAttrs.ReadWrite
-                : SessionAttrs.Any
+            Reads.IsSwitchedOff && Targets.Count > 1 && Dialect.HasStandbys ? SessionAttrs.ReadWrite : SessionAttrs.Any
         );
 
     /// <summary>The value of target_session_attrs; null if the entry has none.</summary>
     public SessionAttrs? GivenSessionAttrs { get; init; }
 
     /// <summary>The kind of database.</summary>
-    public Flavor Flavor { get; init; }
+    public Flavor Flavor
+    {
+        get;
+        init => (field, Dialect) = (value, value == Flavor.CockroachDb ? Dialect.CockroachDb : Dialect.PostgreSql);
+    }
+
+    /// <summary>The dialect of <see cref="Flavor"/>; PostgreSQL's if that is left to the servers.</summary>
+    internal Dialect Dialect { get; private init; } = Dialect.PostgreSql;
 
     /// <summary>The virtual clusters that clients may choose; <c>*</c> for any.</summary>
     public NameList VirtualClusters { get; init; } = NameList.Empty;

@@ -24,7 +24,7 @@ public static class Effective
     public static CheckMethod Signals(DatabaseConfig database) =>
         database.AutoPoolSignals
         ?? (
-            database is { Flavor: Flavor.CockroachDb, Check.Method: { Kind: CheckKind.Http } check }
+            database is { Dialect.HasHttpMetrics: true, Check.Method: { Kind: CheckKind.Http } check }
                 ? check with
                 {
                     Path = VarsPath,

@@ -77,16 +77,13 @@ internal static class ReadsKeys
         string meaning
     ) => new(name, kind, (database, value) => With(database, set(database.Reads, value)), meaning);
 
-    /// <summary>
-    /// If reads go to standbys, all other requests need the primary. With CockroachDB, all nodes can write.
-    /// </summary>
+    /// <summary>If reads go to standbys, all other requests need the primary.</summary>
     private static DatabaseConfig With(DatabaseConfig database, ReadsConfig reads) =>
         database with
         {
             Reads = reads,
             GivenSessionAttrs =
-                reads.Mode != ReadsMode.Off
-                && database is { SessionAttrs: SessionAttrs.Any, Flavor: not Flavor.CockroachDb }
+                reads.Mode != ReadsMode.Off && database is { SessionAttrs: SessionAttrs.Any, Dialect.HasStandbys: true }
                     ? SessionAttrs.ReadWrite
                     : database.GivenSessionAttrs,
         };

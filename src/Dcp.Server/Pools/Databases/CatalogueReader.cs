@@ -61,7 +61,7 @@ internal sealed class CatalogueReader
         if (!server.IsUsable)
             return Refused(server, server.Loss, declarations);
 
-        if (server.IsCockroach || _whole is not null)
+        if (!server.Dialect.HasNativeCatalog || _whole is not null)
             return await ReadWholeAsync(server, declarations, isFirst);
 
         // These classes of errors say that the query is not supported or not allowed, so they will come again.
@@ -123,7 +123,7 @@ internal sealed class CatalogueReader
     {
         // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
         var encoding = server.WelcomeValue("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
-        sql = server.IsCockroach ? sql : $"SET LOCAL client_encoding='{encoding}';{sql}";
+        sql = server.Dialect.HasNativeCatalog ? $"SET LOCAL client_encoding='{encoding}';{sql}" : sql;
         var answer = await ServerQuery.AskAsync(
             server,
             server.InRecovery == true ? TargetRole.ForStandby(sql) : sql,
@@ -149,7 +149,10 @@ internal sealed class CatalogueReader
         if (versions.TryGetValue(version, out var known))
             return (known, null);
 
-        var own = await AskAsync(server, server.IsCockroach ? CockroachSchema.BuiltIns : SchemaQuestion.BuiltIns);
+        var own = await AskAsync(
+            server,
+            server.Dialect.HasNativeCatalog ? SchemaQuestion.BuiltIns : CockroachSchema.BuiltIns
+        );
         return (own.Error is null ? versions[version] = new BuiltIns(own.Rows) : null, own.Error);
     }
 
@@ -184,8 +187,8 @@ internal sealed class CatalogueReader
     /// <summary>Fetches all rows, and connects them if they differ from the last ones.</summary>
     private async Task<Catalogue?> ReadWholeAsync(ServerConnection server, Declarations declarations, bool isFirst)
     {
-        var isCockroach = server.IsCockroach;
-        if (isCockroach && await Cleaning.ResetSettingsAsync(server, s_elsewhere) is { } error)
+        var isEmulated = !server.Dialect.HasNativeCatalog;
+        if (isEmulated && await Cleaning.ResetSettingsAsync(server, s_elsewhere) is { } error)
             return Refused(server, error, declarations);
 
         var size = isFirst ? await AskAsync(server, CockroachSchema.Size) : new ServerAnswer();
@@ -195,14 +198,14 @@ internal sealed class CatalogueReader
         if (int.TryParse(size.Value, out var relations) && relations > Few)
             return null;
 
-        var variant = isCockroach ? $"CockroachDB {server.WelcomeValue("crdb_version")}" : null;
+        var variant = isEmulated ? $"CockroachDB {server.WelcomeValue("crdb_version")}" : null;
         var (builtIns, refusal) = await BuiltInsAsync(server, variant);
         if (builtIns is null)
             return Refused(server, refusal, declarations);
 
         var answer = await AskAsync(
             server,
-            isCockroach ? CockroachSchema.Rows : SchemaQuestion.Rows(SchemaQuestion.Parts, null, HasSqlBodies(server))
+            isEmulated ? CockroachSchema.Rows : SchemaQuestion.Rows(SchemaQuestion.Parts, null, HasSqlBodies(server))
         );
         if (answer.Error is not null)
             return Refused(server, answer.Error, declarations);
@@ -216,7 +219,7 @@ internal sealed class CatalogueReader
         var graph = await ComputeAsync(weight, () =>
         {
             SchemaRows rows = new();
-            rows.Add(isCockroach ? CockroachSchema.Translate(answer.Rows) : answer.Rows);
+            rows.Add(isEmulated ? CockroachSchema.Translate(answer.Rows) : answer.Rows);
             return new SchemaGraph(rows, builtIns, declarations);
         });
         return Keep(new Catalogue(graph, builtIns, declarations));

@@ -42,8 +42,8 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
     /// </summary>
     internal bool HasDoubts { get; set; }
 
-    /// <summary>The log has said that the servers are CockroachDB.</summary>
-    internal bool IsCockroachLogged { get; set; }
+    /// <summary>The dialect that a server has shown under flavor=auto. A change is logged, once.</summary>
+    internal Dialect DetectedDialect { get; set; } = Dialect.PostgreSql;
 
     /// <summary>The log has said that the database refuses dcp's question about a session.</summary>
     internal bool RefusesQuestions { get; set; }

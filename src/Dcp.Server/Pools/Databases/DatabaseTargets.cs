@@ -84,7 +84,7 @@ internal static class DatabaseTargets
                     Check = config.Check,
                     SlowStart = config.SlowStart,
                     CutsWhenDown = config.CutsWhenDown,
-                    Lag = config.Flavor == Flavor.CockroachDb ? null : config.Reads.Lag,
+                    Lag = config.Dialect.HasStandbys ? config.Reads.Lag : null,
                 }),
         ];
     }

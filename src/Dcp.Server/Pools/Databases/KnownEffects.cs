@@ -211,7 +211,7 @@ internal sealed class KnownEffects
         }
 
         var reads = declarations.RoutesReads ? StandbyReads.Of(database, server.Pool.Set) : null;
-        if (reads is not null && server.IsCockroach)
+        if (reads is not null && server.Dialect.HasFollowerReads)
             await reads.LearnAsync(server);
 
         var read = isRoutine ? await _reader.TryConfirmAsync(server, declarations) : null;

@@ -1,5 +1,4 @@
 using Dcp.Net;
-using Dcp.Server.Config;
 
 namespace Dcp.Server.Pools;
 
@@ -71,7 +70,8 @@ internal sealed class WantedDatabases(PoolSet pools)
 
     private bool IsFree(Pool pool) =>
         pool is { Clients: 0, OldestIdle: not null }
-        && pool.Database is { IsPaused: false, IsCockroachLogged: false, Config.Flavor: not Flavor.CockroachDb }
+        && pool.Database
+            is { IsPaused: false, DetectedDialect.HasActivityViews: true, Config.Dialect.HasActivityViews: true }
         && !pools.AllPaused;
 
     private static bool HasNoClient(Database database) => database.Pools.All.All(pool => pool.Clients == 0);
@@ -106,9 +106,9 @@ internal sealed class WantedDatabases(PoolSet pools)
 
         // dcp's own question does not count as use of the server, so server_idle_timeout continues.
         var since = server.IdleSince;
-        var answer = server.IsCockroach
-            ? new ServerAnswer()
-            : await ServerQuery.AskAsync(server, Question, s_longestAnswer);
+        var answer = server.Dialect.HasActivityViews
+            ? await ServerQuery.AskAsync(server, Question, s_longestAnswer)
+            : new ServerAnswer();
         if (!server.IsUsable)
         {
             pool.Discard(server, "server was not ready after an internal query");

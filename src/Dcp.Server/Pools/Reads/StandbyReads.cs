@@ -130,7 +130,7 @@ internal sealed class StandbyReads(PoolSet pools, Database main)
             // It has no guarantee under max_host_connections.
             IsAuto = true,
             DbNameAsWritten = entry.DbName,
-            GivenSessionAttrs = entry.Flavor == Flavor.CockroachDb ? SessionAttrs.Any : SessionAttrs.Standby,
+            GivenSessionAttrs = entry.Dialect.HasStandbys ? SessionAttrs.Standby : SessionAttrs.Any,
             Reads = ReadsConfig.None,
             // Its transactions are counted with those of the primary, so its size cannot be adjusted automatically.
             Own = entry.Own.With("reads", s =>

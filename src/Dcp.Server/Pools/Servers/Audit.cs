@@ -80,7 +80,7 @@ internal static class Audit
         IReadOnlyList<string> names
     )
     {
-        var answer = await ServerQuery.AskAsync(server, StateQuestion.Of(about, names, server.IsCockroach));
+        var answer = await ServerQuery.AskAsync(server, StateQuestion.Of(about, names, server.Dialect));
         return new StateAnswer(answer.Error is null ? answer.Rows : []);
     }
 

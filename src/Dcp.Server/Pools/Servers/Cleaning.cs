@@ -44,9 +44,9 @@ internal static class Cleaning
     /// just taken. <see cref="ServerConnection.SequencesOf"/> keeps the value from other clients.</param>
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server, bool keepsSequences = false)
     {
-        var error = server.IsCockroach
-            ? await CockroachCleaning.RunAsync(server)
-            : await RunOnPostgresAsync(server, keepsSequences);
+        var error = server.Dialect.CanPipelineReset
+            ? await RunOnPostgresAsync(server, keepsSequences)
+            : await CockroachCleaning.RunAsync(server);
         return error ?? await FinishAsync(server);
     }
 
@@ -154,7 +154,7 @@ internal static class Cleaning
             server.Pool.Database.Effects.Names
         );
         var discardsAll = facts.Has(TextTraits.Answerable) && facts.Steps is [{ Kind: StepKind.DiscardAll }];
-        if (discardsAll && server.IsCockroach)
+        if (discardsAll && !server.Dialect.HasFastDiscardAll)
             return await RunAsync(server);
 
         if (await ServerQuery.RunAsync(server, query) is { } error)

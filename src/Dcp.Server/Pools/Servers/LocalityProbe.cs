@@ -14,7 +14,12 @@ internal static class LocalityProbe
     internal static async Task LearnAsync(ServerConnection server, Member member, TimeSpan limit)
     {
         var targets = server.Pool.Set.TargetsOf(server.Pool.Database);
-        if (targets.Home is null || member.Locality is not null || server.Startup is not null || !server.IsCockroach)
+        if (
+            targets.Home is null
+            || member.Locality is not null
+            || server.Startup is not null
+            || !server.Dialect.HasLocalities
+        )
             return;
         var answer = await ServerQuery.AskAsync(server, Question, limit);
         // Without an answer, the next server asks again.

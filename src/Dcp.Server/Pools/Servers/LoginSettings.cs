@@ -47,7 +47,7 @@ internal static class LoginSettings
             TextFacts.Of(Encoding.UTF8.GetBytes(query), SqlRules.Standard, names);
         }
 
-        var question = StateQuestion.Of(StateEffects.Settings, effects.Custom.All, server.IsCockroach);
+        var question = StateQuestion.Of(StateEffects.Settings, effects.Custom.All, server.Dialect);
         var answer = server.IsUsable ? await ServerQuery.AskAsync(server, question, time.Left) : new ServerAnswer();
         var own = ParameterValues.Empty;
         foreach (var (name, value) in new StateAnswer(answer.Rows).Settings)
@@ -64,6 +64,6 @@ internal static class LoginSettings
     }
 
     private static bool SupportsTriggers(ServerConnection server) =>
-        !server.IsCockroach
+        server.Dialect.HasLoginTriggers
         && CatalogueReader.MajorVersion(server.WelcomeValue("server_version") ?? "") >= FirstVersionWithTriggers;
 }

@@ -42,15 +42,6 @@ internal sealed class ParameterValues
         PoolerStatements,
     ];
 
-    /// <summary>The settings whose changes CockroachDB reports.</summary>
-    private static readonly string[] s_reportedByCockroach =
-    [
-        "application_name",
-        "DateStyle",
-        "IntervalStyle",
-        "TimeZone",
-    ];
-
     /// <summary>Parameters whose values are not case-sensitive.</summary>
     private static readonly string[] s_anyCase =
     [
@@ -110,9 +101,6 @@ internal sealed class ParameterValues
         items.Aggregate(Empty, (values, item) => values.With(item.Key, item.Value));
 
     internal static bool IsFact(string name) => Array.Exists(s_facts, fact => NamesEqual(fact, name));
-
-    internal static bool IsReportedByCockroach(string name) =>
-        Array.Exists(s_reportedByCockroach, reported => NamesEqual(reported, name));
 
     /// <summary>The set with one changed value; the same object if it already has that value.</summary>
     internal ParameterValues With(string name, string value)

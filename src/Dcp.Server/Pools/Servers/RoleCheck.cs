@@ -20,7 +20,7 @@ internal static class RoleCheck
     )
     {
         HostInquiry inquiry = new(question => AskAsync(server, question, time.Left));
-        var asksTimeline = !member.HidesTimeline && targets.Members.Count > 1 && !server.IsCockroach;
+        var asksTimeline = !member.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
         if (await inquiry.RunAsync(server.Welcome, asksRole: true, asksTimeline) is not { } facts)
             return Drop(server, "could not determine whether the server is writable");
         member.HidesTimeline |= inquiry.HidesTimeline;

@@ -41,19 +41,15 @@ internal sealed partial class ServerConnection
     )
     {
         Welcome = welcome;
-        _reportsCockroach = WelcomeValue("crdb_version") is not null;
+        _detectedDialect = WelcomeValue("crdb_version") is null ? Dialect.PostgreSql : Dialect.CockroachDb;
         ProcessId = processId;
         CancelKey = cancelKey;
         ConnectedAt = Reactor.Now;
         Superuser = WelcomeValue(ParameterValues.Superuser);
         InRecovery = WelcomeValue(TargetRole.Recovery) is { } recovery ? recovery == "on" : null;
-
-        // CockroachDB reports more parameters at login than it reports later.
         Reported = Defaults.Reported = ParameterValues
             .Of(welcome)
-            .Where(name =>
-                !ParameterValues.IsFact(name) && (!IsCockroach || ParameterValues.IsReportedByCockroach(name))
-            );
+            .Where(name => !ParameterValues.IsFact(name) && Dialect.ReportsChangesOf(name));
     }
 
     /// <summary>
@@ -171,16 +167,11 @@ internal sealed partial class ServerConnection
     /// <summary>The server reports changes of this setting. Facts are not settings.</summary>
     internal bool IsReported(string name) => Defaults.Reported[name] is not null;
 
-    private bool _reportsCockroach;
+    private Dialect _detectedDialect = Dialect.PostgreSql;
 
-    /// <summary>The server is CockroachDB, according to its entry or its own answer.</summary>
-    internal bool IsCockroach =>
-        Pool.Database.Config.Flavor switch
-        {
-            Flavor.CockroachDb => true,
-            Flavor.PostgreSql => false,
-            _ => _reportsCockroach,
-        };
+    /// <summary>The dialect according to the server's entry, which a reload may change, or to its login.</summary>
+    internal Dialect Dialect =>
+        Pool.Database.Config is { Flavor: not Flavor.Auto } entry ? entry.Dialect : _detectedDialect;
 
     /// <summary>The value of a parameter that the server reported at its login, including facts.</summary>
     internal string? WelcomeValue(string name)

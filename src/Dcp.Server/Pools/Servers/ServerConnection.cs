@@ -213,7 +213,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     {
         if (Connection is { IsClosed: false, Input.IsEmpty: false } && Replies.IsInSync)
             _ = UnaskedMessages.Read(this);
-        if (!HasSentShutdown || !IsCockroach || Member is not { } member)
+        if (!HasSentShutdown || !Dialect.DrainsNodes || Member is not { } member)
             return;
         HasSentShutdown = false;
         Pool.Database.Targets?.HostShutsDown(member);

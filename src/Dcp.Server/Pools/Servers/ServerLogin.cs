@@ -210,7 +210,7 @@ internal static partial class ServerLogin
         if (FollowerReads.AreAll(entry))
             parameters.Add(new(FollowerReads.Setting, "on"));
         var quality = pool.Settings.QualityOfService;
-        if (entry.Flavor == Flavor.CockroachDb && quality != QualityOfService.Usual)
+        if (entry.Dialect.HasQualityOfService && quality != QualityOfService.Usual)
             parameters.Add(new("default_transaction_quality_of_service", quality.ToString().ToLowerInvariant()));
         return parameters;
     }

@@ -22,7 +22,7 @@ internal sealed class SettingDefaults(ServerConnection server)
     /// <summary>The default; null if the server does not tell, or has not been asked.</summary>
     internal string? this[string name] =>
         SettingNames.Is(name, SettingNames.SessionUser) ? server.WelcomeValue(name) ?? server.Pool.User.Name
-        : server.IsCockroach && SettingNames.Is(name, SettingNames.Role) ? SettingNames.NoRole
+        : !server.Dialect.CanQueryDefaults && SettingNames.Is(name, SettingNames.Role) ? SettingNames.NoRole
         : Reported[name] ?? _queried?.GetValueOrDefault(name);
 
     /// <summary>The server has not been asked for this default, and may tell.</summary>
@@ -48,7 +48,7 @@ internal sealed class SettingDefaults(ServerConnection server)
         if (IsMissing(name))
             await LoadAsync(name);
         else if (
-            server is { IsCockroach: true, IsUsable: true }
+            server is { Dialect.CanQueryDefaults: false, IsUsable: true }
             && SettingNames.IsCustom(name)
             && server.Overrides[name] is null
         )
@@ -62,7 +62,7 @@ internal sealed class SettingDefaults(ServerConnection server)
         : SettingNames.Is(name, SettingNames.Role) && value == SettingNames.NoRole;
 
     private bool CanQuery(string name) =>
-        !server.IsCockroach
+        server.Dialect.CanQueryDefaults
         && Reported[name] is null
         && !SettingNames.Is(name, SettingNames.SessionUser)
         && !server.Pool.Database.Effects.Names.NeedsPrivilege(name);

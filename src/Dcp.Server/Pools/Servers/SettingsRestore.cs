@@ -138,7 +138,7 @@ internal static class SettingsRestore
         var (error, failed) = await RunAsync(server, steps);
         if (error is null)
             server.Restored(server.WithReportedSpelling(wanted, steps), steps);
-        else if (server.IsCockroach) // It keeps the settings of a failed transaction.
+        else if (!server.Dialect.HasTransactionalSet)
             server.Overrides = server.Overrides.WithUnknown(steps.Select(step => step.Name).OfType<string>());
 
         return (error, failed);

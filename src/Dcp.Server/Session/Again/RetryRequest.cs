@@ -34,9 +34,9 @@ internal static class RetryRequest
             reasons |= RerunReasons.Ended;
         if (length < input.Length)
             return reasons;
-        if (settings.RunsDrained && server.IsCockroach && !session.KeepsServer)
+        if (settings.RunsDrained && server.Dialect.DrainsNodes && !session.KeepsServer)
             reasons |= RerunReasons.Drained;
-        if (server.IsCockroach && (FrontendCode)input[0] is FrontendCode.Bind or FrontendCode.Describe)
+        if (server.Dialect.EvictsStatements && (FrontendCode)input[0] is FrontendCode.Bind or FrontendCode.Describe)
             reasons |= RerunReasons.Evicted;
         if (settings.RetrySerialization > 0 && IsRetriable(session, input))
             reasons |= RerunReasons.Statement;

@@ -178,9 +178,7 @@ internal static class CancelRequest
         if (connection is null)
             return Outcome.NotSent;
         var confirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, limit);
-        // CockroachDB closes the connection before it passes the request on. It may still take effect, so no other
-        // client may have the server.
-        if (server.IsCockroach)
+        if (server.Dialect.ForwardsCancelRequests)
             server.CloseNeeded ??= "canceled: the request may still take effect";
         return confirmed ? Outcome.Confirmed : Outcome.Unsure;
     }

@@ -21,7 +21,7 @@ internal static class CancelRoute
     internal static IReadOnlyList<(Target Target, EndPoint EndPoint)> Of(ServerConnection server)
     {
         var own = (server.Target!, server.EndPoint!);
-        if (!server.IsCockroach)
+        if (!server.Dialect.ForwardsCancelRequests)
             return [own];
         var isOpen = server.Member is { IsOpen: true };
         List<(Target, EndPoint)> route = isOpen ? [own] : [];

@@ -155,7 +155,7 @@ internal static class Listening
     private static bool MayFollow(ClientSession session, ServerConnection server, ChannelSet channels)
     {
         var entry = server.Pool.Database.Config;
-        return !server.IsCockroach
+        return server.Dialect.HasListen
             && (entry.Targets.Count == 1 || entry.SessionAttrs is SessionAttrs.ReadWrite or SessionAttrs.Primary)
             && (EncodingOf(session.Parameters) == Utf8 || channels.Names.All(name => Ascii.IsValid(name)));
     }

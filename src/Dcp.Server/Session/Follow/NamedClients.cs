@@ -46,7 +46,7 @@ internal sealed class NamedClients : IAsyncDisposable
                 && prepared.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(bound.Name);
         if (type is not (FrontendCode.Query or FrontendCode.Parse))
             return false;
-        var names = signals && !server.IsCockroach;
+        var names = signals && server.Dialect.CanSignalBackends;
         if (type == FrontendCode.Parse && (names || prepared is not null))
             Remember(body, names, ref prepared);
         return names;

@@ -52,9 +52,9 @@ internal struct PrepareWatch
         ParameterValues before
     )
     {
-        KeyValuePair<string, string>[] scope = server.IsCockroach
-            ? []
-            : [.. session.Overrides.Where(PreparedText.DependsOn).Items];
+        KeyValuePair<string, string>[] scope = server.Dialect.ListsPrepareVerbatim
+            ? [.. session.Overrides.Where(PreparedText.DependsOn).Items]
+            : [];
         var isUnsure =
             _isUnsure
             || (

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Dcp.Server.Config;
 using Dcp.Server.Sql;
 using Dcp.Server.Statements;
 
@@ -12,22 +13,22 @@ internal sealed class Questions
     private const int Most = 1000;
 
     private readonly ConcurrentDictionary<
-        (StateEffects About, string Names, bool IsCockroach, string[]? Hashed),
+        (StateEffects About, string Names, Flavor Flavor, string[]? Hashed),
         Question
     > _all = new();
     private long _made;
 
     /// <inheritdoc cref="StateQuestion.Of"/>
-    internal Question Of(StateEffects about, IReadOnlyList<string> custom, bool isCockroach, string[]? hashed = null)
+    internal Question Of(StateEffects about, IReadOnlyList<string> custom, Dialect dialect, string[]? hashed = null)
     {
-        var key = (about, custom.Count == 1 ? custom[0] : string.Join('\0', custom), isCockroach, hashed);
+        var key = (about, custom.Count == 1 ? custom[0] : string.Join('\0', custom), dialect.Flavor, hashed);
         if (_all.TryGetValue(key, out var known))
             return known;
 
         if (_all.Count >= Most)
             _all.Clear();
 
-        var sql = StateQuestion.Of(about, custom, isCockroach, hashed);
+        var sql = StateQuestion.Of(about, custom, dialect, hashed);
         Statement statement = new(
             $"state{Interlocked.Increment(ref _made)}",
             null,

@@ -121,7 +121,7 @@ internal struct SequenceMemory
     /// </summary>
     internal static void Isolate(ClientSession session, ServerConnection server, SequenceReaders readers)
     {
-        if (server.SequencesOf == session.Id || server.IsCockroach || session.FollowedState is null)
+        if (server.SequencesOf == session.Id || !server.Dialect.CanDiscardSequences || session.FollowedState is null)
             return;
 
         if (

@@ -28,7 +28,7 @@ internal sealed record SessionMove(string State, bool IsRestricted)
         server.CloseNeeded is not null
         && session.Pool!.Settings.MovesSessions
         && session.KeepsServer
-        && server is { IsCockroach: true, IsUsable: true, Startup: null }
+        && server is { Dialect.CanMigrateSessions: true, IsUsable: true, Startup: null }
         && !ReferenceEquals(session.UnmovableServer, server);
 
     /// <summary>

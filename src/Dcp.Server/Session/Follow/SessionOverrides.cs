@@ -33,8 +33,8 @@ internal static class SessionOverrides
                 values = values.With(name, server.IsReported(name) ? server.Reported[name]! : value);
         }
 
-        // CockroachDB's list compares spellings, and its defaults never change during a session.
-        foreach (var name in server.IsCockroach ? server.Defaults.Reported.Names : [])
+        // A list without sources compares spellings. Those defaults never change during a session.
+        foreach (var name in server.Dialect.HasSettingSources ? [] : server.Defaults.Reported.Names)
             values = server.IsExplained(name, values) ? values : values.With(name, server.Reported[name]!);
 
         return values.Matches(session.Overrides) ? session.Overrides : values;

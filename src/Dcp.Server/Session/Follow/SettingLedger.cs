@@ -117,8 +117,7 @@ internal sealed class SettingLedger
             var (kind, name, _, _) = entry;
             resets |= kind != StepKind.Set;
 
-            // Some versions of CockroachDB reset the role with everything else.
-            if (name is null && server.IsCockroach && server.Overrides.HasRole)
+            if (name is null && server.Dialect.ResetAllMayResetRole && server.Overrides.HasRole)
                 return null;
 
             if (!HasSucceeded && (kind != StepKind.Set || !SettingNames.IsCustom(name!)))
@@ -169,22 +168,20 @@ internal sealed class SettingLedger
                 values = kind == StepKind.DiscardAll ? ParameterValues.Empty : values.Where(ParameterValues.IsRole);
         }
 
-        if (HasSucceeded && !hadRole && !ChangesRole && !server.IsCockroach)
+        if (HasSucceeded && !hadRole && !ChangesRole && server.Dialect.HasTransactionalSet)
             Remember(server, values);
 
         return values;
     }
 
-    /// <summary>
-    /// The entries' block was rolled back, on a database that undoes settings then. CockroachDB does not.
-    /// </summary>
+    /// <summary>The entries' block was rolled back, on a database that undoes settings then.</summary>
     private bool IsUndone(ServerConnection server) =>
         !_isOutsideBlock
         && (_heard & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack
-        && !server.IsCockroach;
+        && server.Dialect.HasTransactionalSet;
 
     private bool IsConfirmed(in Entry entry, ServerConnection server) =>
-        entry.Value is not null && HasSucceeded && !server.IsCockroach;
+        entry.Value is not null && HasSucceeded && server.Dialect.HasTransactionalSet;
 
     /// <summary>Notes the statements that the server has accepted, so that they need no server the next time.</summary>
     private void Remember(ServerConnection server, ParameterValues values)

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -80,7 +81,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     internal void Binds(ServerConnection server, ReadOnlySpan<byte> body)
     {
         if (_prepared is not null)
-            Runs(FactsOf(body), isAlone: false, server.IsCockroach);
+            Runs(FactsOf(body), isAlone: false, server.Dialect);
     }
 
     /// <summary>
@@ -96,13 +97,13 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
 
     /// <summary>Notes a statement that is sent.</summary>
     /// <param name="isAlone">The server runs nothing else until it has answered.</param>
-    internal void Runs(in TextFacts facts, bool isAlone, bool isCockroach)
+    internal void Runs(in TextFacts facts, bool isAlone, Dialect dialect)
     {
         if (facts.Details is null && !facts.CodeMayReset)
             return;
 
         foreach (var step in facts.Steps)
-            Note(step, isCockroach);
+            Note(step, dialect);
 
         if (facts.CodeMayReset)
         {
@@ -236,7 +237,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
         return false;
     }
 
-    private void Note(in SessionStep step, bool isCockroach)
+    private void Note(in SessionStep step, Dialect dialect)
     {
         // Any change of the session's user changes its role.
         var name = step.Name.Text is { } given && ParameterValues.IsRole(given) ? SettingNames.Role : step.Name.Text;
@@ -260,10 +261,9 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
         if (step.Kind is not (StepKind.ResetAll or StepKind.DiscardAll))
             return;
 
-        // Some versions of CockroachDB reset the role with everything else.
         foreach (var other in values.Names)
         {
-            if (step.Kind == StepKind.DiscardAll || isCockroach || !ParameterValues.IsRole(other))
+            if (step.Kind == StepKind.DiscardAll || dialect.ResetAllMayResetRole || !ParameterValues.IsRole(other))
                 NoteReset(other);
         }
     }

@@ -149,7 +149,7 @@ internal static class StateQuery
         if (witness is not null && server.IsUsable)
             await StatementProbe.RunAsync(server, witness);
 
-        return error is null && state.TakeUnseenCall() && server is { IsUsable: true, IsCockroach: false }
+        return error is null && state.TakeUnseenCall() && server is { IsUsable: true, Dialect.HasNativeCatalog: true }
             ? await WithNewNamesAsync(session, server, plan, answer)
             : (plan, answer, error);
     }
@@ -232,7 +232,8 @@ internal static class StateQuery
         var mayBeReplaced =
             (seen & (StateEffects.Unknown | StateEffects.Prepares | StateEffects.Deallocates)) != 0
             && (session.UserName != server.Pool.User.Name || server.Pool.Database.SignsIdentity);
-        var isPrepared = !mayBeReplaced && !server.IsCockroach && session.Host.Settings.MaxPreparedStatements > 0;
+        var isPrepared =
+            !mayBeReplaced && !server.Dialect.EvictsStatements && session.Host.Settings.MaxPreparedStatements > 0;
         var effects = server.Pool.Database.Effects;
 
         // Code that dcp cannot read rarely changes a setting, and a hash shows that.
@@ -243,7 +244,7 @@ internal static class StateQuery
         if (hashed is not null)
             names = [.. names.Union(server.Pool.Listings.OfModules)];
 
-        return new Plan(about, asked, session.Host.Questions.Of(parts, names, server.IsCockroach, hashed), isPrepared);
+        return new Plan(about, asked, session.Host.Questions.Of(parts, names, server.Dialect, hashed), isPrepared);
     }
 
     /// <summary>
@@ -291,7 +292,7 @@ internal static class StateQuery
         var question = session.Host.Questions.Of(
             StateEffects.Settings,
             UnlistedSettings.Of(session, server),
-            server.IsCockroach
+            server.Dialect
         );
         return AskAsync(session, server, new Plan(StateEffects.Settings, null, question, IsPrepared: false));
     }
@@ -327,7 +328,7 @@ internal static class StateQuery
             // No hash then: it would have another statement_timeout in it, and a role may not be allowed to read all.
             var lists = (plan.About & StateEffects.Settings) != 0 && plan.Asked is null;
             var sql = lists
-                ? StateQuestion.Of(plan.About, UnlistedSettings.Of(session, server), server.IsCockroach)
+                ? StateQuestion.Of(plan.About, UnlistedSettings.Of(session, server), server.Dialect)
                 : question.Sql;
             answer = await ServerQuery.AskAsync(server, StateQuestion.InTime(sql, lists, server.InRecovery == true));
             if (server is { IsQuiet: true, Replies.Status: TransactionStatus.Failed })

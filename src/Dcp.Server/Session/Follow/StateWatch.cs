@@ -442,8 +442,7 @@ internal sealed class StateWatch(ClientSession session, TransactionState mode)
         if (SettingNames.Is(name, "seed"))
             return StateEffects.Unsure;
 
-        // Only its own SET statement changes this setting, and no reset does.
-        if (SettingNames.Is(name, SettingNames.Tracing) && session.Lease.Server!.IsCockroach)
+        if (SettingNames.Is(name, SettingNames.Tracing) && session.Lease.Server!.Dialect.HasSessionTracing)
             return StateEffects.Settings | StateEffects.Keeps | StateEffects.Lasts;
 
         hasEntries = true;

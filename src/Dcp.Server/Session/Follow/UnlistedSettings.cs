@@ -13,7 +13,7 @@ internal static class UnlistedSettings
     internal static IReadOnlyList<string> Of(ClientSession session, ServerConnection server)
     {
         var custom = server.Pool.Database.Effects.Custom.All;
-        if (!server.IsCockroach || session.StartupValues is not { } startup)
+        if (server.Dialect.HasSettingSources || session.StartupValues is not { } startup)
             return custom;
 
         var ledger = session.FollowedState?.Ledger;

@@ -86,9 +86,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             return null;
         var changed = settings.Differences(scope.Present) & ParseSettings.MaskOf(named.Dependencies);
 
-        // A query would take the transaction's snapshot, which must not happen before a SET or LOCK. CockroachDB cannot
-        // suspend a portal for another statement.
-        return changed == 0 || !HasFixedShape(named) || server.IsCockroach
+        // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
+        return changed == 0 || !HasFixedShape(named) || !server.Dialect.CanInterleavePortals
             ? null
             : EarlierSettings.Begin(server, [.. settings.Items(changed)]);
     }

@@ -51,7 +51,7 @@ internal static class PositionRequest
         var client = session.Connection;
         if (
             !server.Replies.IsInSync
-            || server.IsCockroach
+            || !server.Dialect.HasStandbys
             || !RetryRequest.TryNext(client.Input, out var type, out var body, out var rest)
             || type is not (FrontendCode.Query or FrontendCode.Parse)
             || !Is(RequestText.Of(session, type, body))

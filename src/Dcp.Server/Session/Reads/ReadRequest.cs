@@ -28,7 +28,7 @@ internal ref struct ReadRequest
         _route = route;
         _settings = route.Settings;
         _config = session.Pool!.Database.Config.Reads;
-        _isFollowing = session.Pool.Database.Config.Flavor == Flavor.CockroachDb;
+        _isFollowing = session.Pool.Database.Config.Dialect.HasFollowerReads;
         _isSerializable = _settings.IsSerializable && !_isFollowing;
     }
 

@@ -51,7 +51,7 @@ internal sealed class StandbyChoice(ClientSession session, ReadRoute route, Read
     private long _avoidedUntil;
 
     /// <summary>The reads go to any node of a CockroachDB cluster, and see the past.</summary>
-    internal bool IsFollowing { get; } = session.Pool!.Database.Config.Flavor == Flavor.CockroachDb;
+    internal bool IsFollowing { get; } = session.Pool!.Database.Config.Dialect.HasFollowerReads;
 
     /// <summary>The hosts refuse to report their positions, so no standby will become usable.</summary>
     internal bool IsHopeless => _targets.Lag.Watch is { IsRefused: true };

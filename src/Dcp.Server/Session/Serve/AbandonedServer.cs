@@ -133,7 +133,7 @@ internal sealed class AbandonedServer
             if (cancels && _server.Replies.IsBusy && IsCancelDue)
             {
                 _lastCancel = (_answers.Finished, _server.Reactor.Now);
-                if (!await CancelRequest.SendAsync(_server) || _server.IsCockroach)
+                if (!await CancelRequest.SendAsync(_server) || _server.Dialect.ForwardsCancelRequests)
                     return NotReady;
                 continue;
             }

@@ -229,7 +229,7 @@ internal sealed class Gearbox(ClientSession session)
 
     private void Runs(in TextFacts facts)
     {
-        session.StartupValues?.Runs(facts, session.Lease.IsInExchange, session.Lease.Server!.IsCockroach);
+        session.StartupValues?.Runs(facts, session.Lease.IsInExchange, session.Lease.Server!.Dialect);
         session.FollowedState?.Ran(facts);
     }
 

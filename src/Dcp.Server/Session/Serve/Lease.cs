@@ -343,10 +343,10 @@ internal sealed class Lease(ClientSession session)
         var need = session.FollowedState?.EndLease(isLeaving) ?? CleaningNeed.None;
 
         // The client has left before a question could show whether its code has deallocated all statements.
-        if (need == CleaningNeed.Clean && !server.IsCockroach)
+        if (need == CleaningNeed.Clean && server.Dialect.FunctionsCanDeallocate)
             server.Statements.Doubt();
 
-        if (need == CleaningNeed.Later && server.IsCockroach)
+        if (need == CleaningNeed.Later && !server.Dialect.CanPipelineReset)
             need = CleaningNeed.Clean;
         else if (need == CleaningNeed.Later)
             server.Dirt |= Dirt.Settings;

@@ -50,7 +50,7 @@ internal sealed class Prelude
     internal static bool Fits(ClientSession session, ServerConnection server)
     {
         var (wanted, present) = (session.Overrides, server.Overrides);
-        return !server.IsCockroach
+        return server.Dialect.CanPipelineReset
             && session
                 is {
                     Mode: not PoolMode.Session,

@@ -148,7 +148,7 @@ internal static class Prepare
     /// library in a session, it drops the value with a warning.
     /// </summary>
     private static bool IsRejectedByLibrary(ServerConnection server, string name, ErrorFields error) =>
-        server is { IsUsable: true, IsCockroach: false }
+        server is { IsUsable: true, Dialect.HasLoadableModules: true }
         && server.Pool.Database.Effects.Names.IsPlaceholder(name)
         && error.SqlState
             is SqlState.InvalidName

@@ -191,7 +191,7 @@ internal sealed class StatementWatch
             Error = error,
             Host = server.Target is { IsUnix: true } socket ? socket.SocketPath : server.Target?.Host ?? "",
             Port = server.Target is { IsUnix: false } target ? target.Port : 0,
-            IsCockroach = server.IsCockroach,
+            SystemName = server.Dialect.TelemetryName,
         };
     }
 

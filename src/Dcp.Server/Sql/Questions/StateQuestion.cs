@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Config;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Sql;
@@ -55,43 +56,38 @@ internal static class StateQuestion
     internal static string Of(
         StateEffects about,
         IReadOnlyList<string> custom,
-        bool isCockroach,
+        Dialect dialect,
         IReadOnlyList<string>? hashed = null
     )
     {
         StringBuilder sql = new();
         if (hashed is not null)
-            Add(sql, Fingerprint([.. hashed, "role", "session_authorization", .. custom]));
+            Add(sql, Fingerprint([.. hashed, "role", "session_authorization", .. custom], dialect));
 
         if ((about & StateEffects.Settings) != 0)
         {
-            if (isCockroach)
+            if (!dialect.HasSettingSources)
                 Add(
                     sql,
-                    $"{Row('s', "name", "pg_catalog.current_setting(name)", isCockroach)} FROM pg_catalog.pg_settings WHERE {SetOnCockroach}"
+                    $"{Row('s', "name", "pg_catalog.current_setting(name)", dialect)} FROM pg_catalog.pg_settings WHERE {SetOnCockroach}"
                 );
 
-            Add(sql, Row('s', "'role'", "pg_catalog.current_setting('role')", isCockroach));
-            Add(sql, Row('s', "'session_authorization'", "session_user", isCockroach));
-            if (!isCockroach)
+            Add(sql, Row('s', "'role'", "pg_catalog.current_setting('role')", dialect));
+            Add(sql, Row('s', "'session_authorization'", "session_user", dialect));
+            if (dialect.HasSettingSources)
                 Add(sql, ListingOnPostgres);
         }
 
         foreach (var name in hashed is null ? custom : [])
-            Add(sql, OfOne(name, isCockroach));
+            Add(sql, OfOne(name, dialect));
 
         if ((about & StateEffects.Prepares) != 0)
-            Add(
-                sql,
-                $"{Row('p', "name", "statement", isCockroach)} FROM pg_catalog.pg_prepared_statements WHERE from_sql"
-            );
-        // CockroachDB has no channels, and no function that lists them.
-        if ((about & StateEffects.Listens) != 0 && !isCockroach)
-            Add(sql, $"{Row('l', "c", "''", isCockroach)} FROM pg_catalog.pg_listening_channels() c");
+            Add(sql, $"{Row('p', "name", "statement", dialect)} FROM pg_catalog.pg_prepared_statements WHERE from_sql");
+        if ((about & StateEffects.Listens) != 0 && dialect.HasListen)
+            Add(sql, $"{Row('l', "c", "''", dialect)} FROM pg_catalog.pg_listening_channels() c");
         if ((about & StateEffects.Temporary) != 0)
-            Add(sql, Exists('t', isCockroach ? TemporaryOnCockroach : Temporary));
-        // CockroachDB's locks end with their transaction, and from 26.3 on its pg_locks asks every node.
-        if ((about & StateEffects.Locks) != 0 && !isCockroach)
+            Add(sql, Exists('t', dialect.HasNativeCatalog ? Temporary : TemporaryOnCockroach));
+        if ((about & StateEffects.Locks) != 0 && dialect.HasSessionLocks)
             Add(sql, Exists('a', Locks));
         if ((about & StateEffects.Cursors) != 0)
             Add(sql, Exists('c', "pg_catalog.pg_cursors WHERE is_holdable"));
@@ -102,10 +98,10 @@ internal static class StateQuestion
     /// Asks for the value of one setting. That takes PostgreSQL a twentieth of the time of the question for all changed
     /// settings.
     /// </summary>
-    internal static string OfOne(string name, bool isCockroach)
+    internal static string OfOne(string name, Dialect dialect)
     {
         var literal = Quote.Text(name);
-        return Row('s', literal, $"pg_catalog.current_setting({literal},true)", isCockroach);
+        return Row('s', literal, $"pg_catalog.current_setting({literal},true)", dialect);
     }
 
     /// <summary>
@@ -133,7 +129,7 @@ internal static class StateQuestion
         + " AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid()";
 
     /// <summary>A hash of the values of these settings. It takes a fifth of the time that pg_settings does.</summary>
-    private static string Fingerprint(string[] names)
+    private static string Fingerprint(string[] names, Dialect dialect)
     {
         // A function has at most 100 arguments.
         var parts =
@@ -144,13 +140,13 @@ internal static class StateQuestion
             'h',
             "''",
             $"pg_catalog.hashtextextended(pg_catalog.concat_ws('|',{string.Join(',', parts)}),0)",
-            isCockroach: false
+            dialect
         );
     }
 
-    private static string Row(char kind, string name, string value, bool isCockroach)
+    private static string Row(char kind, string name, string value, Dialect dialect)
     {
-        var text = isCockroach ? "text" : "pg_catalog.text";
+        var text = dialect.TextType;
         return $"SELECT '{kind}'::{text},{name}::{text},{value}::{text}";
     }
 

@@ -56,7 +56,7 @@ internal static class OtlpSpans
 
     private static IEnumerable<ProtobufWriter> Attributes(StatementSpan span, StatementTitle title, DcpConfig config)
     {
-        yield return OtlpMessage.KeyValue("db.system.name", span.IsCockroach ? "cockroachdb" : "postgresql");
+        yield return OtlpMessage.KeyValue("db.system.name", span.SystemName);
         // The database's own name, as in the spans of other clients. The name of the pool has the entry's.
         var entry = span.Owner.Database;
         yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entry)?.DbName ?? entry);

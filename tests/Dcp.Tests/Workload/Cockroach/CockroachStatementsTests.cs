@@ -78,12 +78,12 @@ public sealed partial class CockroachStatementsTests
         );
         string[] sent =
         [
-            StateQuestion.Of(all, ["app.user"], isCockroach: true),
-            StateQuestion.Of(StateEffects.None, ["app.user"], isCockroach: true),
+            StateQuestion.Of(all, ["app.user"], Server.Config.Dialect.CockroachDb),
+            StateQuestion.Of(StateEffects.None, ["app.user"], Server.Config.Dialect.CockroachDb),
             .. $"{CockroachSchema.Size};{CockroachSchema.BuiltIns};{CockroachSchema.Rows}".Split(';'),
             .. StateQuestion
                 .InTime(
-                    StateQuestion.Of(StateEffects.Settings, [], isCockroach: true),
+                    StateQuestion.Of(StateEffects.Settings, [], Server.Config.Dialect.CockroachDb),
                     listsSettings: true,
                     isStandby: false
                 )

@@ -1,0 +1,131 @@
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// Everything that dcp does differently on CockroachDB, apart from an entry's <see cref="CockroachDefaults"/>. Other
+/// code asks for one of these properties, never for the product. An entry has the dialect of its <see cref="Flavor"/>.
+/// So has a server, except that with <see cref="Flavor.Auto"/> its login decides.
+/// </summary>
+internal sealed class Dialect(bool isCockroach)
+{
+    internal static readonly Dialect PostgreSql = new(isCockroach: false);
+    internal static readonly Dialect CockroachDb = new(isCockroach: true);
+
+    /// <summary>Identifies the dialect in a cache key, without the virtual calls of hashing an object.</summary>
+    internal Flavor Flavor { get; } = isCockroach ? Flavor.CockroachDb : Flavor.PostgreSql;
+
+    /// <summary>The product's name, for messages.</summary>
+    internal string Name { get; } = isCockroach ? "CockroachDB" : "PostgreSQL";
+
+    /// <summary>OpenTelemetry's <c>db.system.name</c>.</summary>
+    internal string TelemetryName { get; } = isCockroach ? "cockroachdb" : "postgresql";
+
+    // Settings
+
+    /// <summary>The settings whose changes are reported; null for all that are reported at login.</summary>
+    internal string[]? ReportedSettings { get; } =
+        isCockroach ? ["application_name", "DateStyle", "IntervalStyle", "TimeZone"] : null;
+
+    /// <summary>SET is transactional, so a transaction's outcome shows the values without a query.</summary>
+    internal bool HasTransactionalSet { get; } = !isCockroach;
+
+    /// <summary>Some versions reset the role with everything else.</summary>
+    internal bool ResetAllMayResetRole { get; } = isCockroach;
+
+    /// <summary>pg_settings tells what the session has set. Otherwise dcp compares values with defaults.</summary>
+    internal bool HasSettingSources { get; } = !isCockroach;
+
+    /// <summary>set_config with NULL returns a setting's default, and defines a custom name.</summary>
+    internal bool CanQueryDefaults { get; } = !isCockroach;
+
+    /// <summary>Only its own SET statement changes the setting <c>tracing</c>, and no reset does.</summary>
+    internal bool HasSessionTracing { get; } = isCockroach;
+
+    /// <summary>A library that a session loads takes over the custom settings with its prefix.</summary>
+    internal bool HasLoadableModules { get; } = !isCockroach;
+
+    /// <summary>A login trigger may have changed a new session's settings.</summary>
+    internal bool HasLoginTriggers { get; } = !isCockroach;
+
+    /// <summary>The database can verify the signature of identity_setting.</summary>
+    internal bool SupportsSignedIdentity { get; } = !isCockroach;
+
+    // Other session state, and its reset
+
+    /// <summary>A reset can wait for the next request and share its packet. Otherwise each step goes alone.</summary>
+    internal bool CanPipelineReset { get; } = !isCockroach;
+
+    /// <summary>Otherwise dcp replaces DISCARD ALL, which is slow in some versions and fills others' log.</summary>
+    internal bool HasFastDiscardAll { get; } = !isCockroach;
+
+    /// <summary>dcp can use DISCARD SEQUENCES to hide other clients' currval and lastval.</summary>
+    internal bool CanDiscardSequences { get; } = !isCockroach;
+
+    /// <summary>There are LISTEN, NOTIFY and a function that lists a session's channels.</summary>
+    internal bool HasListen { get; } = !isCockroach;
+
+    /// <summary>Advisory locks can outlast a transaction. Otherwise dcp avoids pg_locks: it asks every node.</summary>
+    internal bool HasSessionLocks { get; } = !isCockroach;
+
+    // Prepared statements
+
+    /// <summary>The server may drop a statement by itself, so dcp retries after that and prepares no probes.</summary>
+    internal bool EvictsStatements { get; } = isCockroach;
+
+    /// <summary>A function can deallocate statements, which no command tag shows.</summary>
+    internal bool FunctionsCanDeallocate { get; } = !isCockroach;
+
+    /// <summary>PREPARE is listed as it was written, so the settings of that time belong to its text.</summary>
+    internal bool ListsPrepareVerbatim { get; } = !isCockroach;
+
+    /// <summary>A portal can stay suspended while dcp runs another statement.</summary>
+    internal bool CanInterleavePortals { get; } = !isCockroach;
+
+    // Catalog and statistics
+
+    /// <summary>pg_catalog is complete and tells what changed. Otherwise dcp rereads and translates it all.</summary>
+    internal bool HasNativeCatalog { get; } = !isCockroach;
+
+    /// <summary>The name of the type <c>text</c>, with its schema where a client's type could hide it.</summary>
+    internal string TextType { get; } = isCockroach ? "text" : "pg_catalog.text";
+
+    /// <summary>pg_stat_activity, pg_locks and max_connections describe the sessions of one host.</summary>
+    internal bool HasActivityViews { get; } = !isCockroach;
+
+    /// <summary>A node reports its load on the port of its readiness check.</summary>
+    internal bool HasHttpMetrics { get; } = isCockroach;
+
+    // Cancellation
+
+    /// <summary>pg_cancel_backend and pg_terminate_backend take the process id of a login.</summary>
+    internal bool CanSignalBackends { get; } = !isCockroach;
+
+    /// <summary>Any node forwards a cancel request, but confirms it first, so it may hit a later query.</summary>
+    internal bool ForwardsCancelRequests { get; } = isCockroach;
+
+    // Hosts
+
+    /// <summary>One primary writes, and standbys follow its WAL and timelines. Otherwise all nodes are equal.</summary>
+    internal bool HasStandbys { get; } = !isCockroach;
+
+    /// <summary>Any node can serve reads from some seconds in the past, including serializable ones.</summary>
+    internal bool HasFollowerReads { get; } = isCockroach;
+
+    /// <summary>A node that shuts down ends all sessions between requests, which can then run on another.</summary>
+    internal bool DrainsNodes { get; } = isCockroach;
+
+    /// <summary>A session can be serialized, and continued on another node.</summary>
+    internal bool CanMigrateSessions { get; } = isCockroach;
+
+    /// <summary>A node tells its region and zone, so that dcp can prefer the nearest.</summary>
+    internal bool HasLocalities { get; } = isCockroach;
+
+    /// <summary>A session has a priority on a busy node, which dcp sets at login.</summary>
+    internal bool HasQualityOfService { get; } = isCockroach;
+
+    /// <summary>One address can serve several clusters, and a login selects one.</summary>
+    internal bool HasVirtualClusters { get; } = isCockroach;
+
+    /// <summary>Changes are reported for this parameter of the login.</summary>
+    internal bool ReportsChangesOf(string name) =>
+        ReportedSettings?.Contains(name, StringComparer.OrdinalIgnoreCase) ?? true;
+}
