@@ -2,6 +2,7 @@ using System.Net;
 using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
+using Dcp.Server.Config.Table;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
@@ -211,7 +212,7 @@ internal static partial class ServerLogin
             parameters.Add(new(FollowerReads.Setting, "on"));
         var quality = pool.Settings.QualityOfService;
         if (entry.Dialect.HasQualityOfService && quality != QualityOfService.Usual)
-            parameters.Add(new("default_transaction_quality_of_service", quality.ToString().ToLowerInvariant()));
+            parameters.Add(new("default_transaction_quality_of_service", Kinds.QualityOfService.Format(quality)));
         return parameters;
     }
 
