@@ -62,23 +62,8 @@ internal sealed class CatalogueVersion(ServerConnection source, string? snapshot
 
         // Parse has no lock_timeout, so it follows a successful query. It does not displace a client's statement.
         if (!isPrepared && server.IsUsable && server.Statements.Count < server.Pool.Settings.MaxPreparedStatements)
-            await PrepareAsync(server);
+            await ServerQuery.PrepareAsync(server, s_checksum);
 
         return true;
-    }
-
-    private static Task<ErrorFields?> PrepareAsync(ServerConnection server)
-    {
-        server.Statements.Add(s_checksum);
-        FrontendMessages.WriteParse(server.Connection!, s_checksum.ServerName, s_checksum.Body);
-        server.Replies.Sent(
-            new PendingRequest
-            {
-                Request = Request.Parse,
-                IsHidden = true,
-                Statement = s_checksum,
-            }
-        );
-        return ServerQuery.SyncAsync(server);
     }
 }

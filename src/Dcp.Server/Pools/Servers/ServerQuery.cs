@@ -61,16 +61,7 @@ internal static class ServerQuery
         if (!isSent && !server.Statements.Use(statement))
         {
             server.CloseOldestStatements(server.Pool.Settings.MaxPreparedStatements);
-            server.Statements.Add(statement);
-            FrontendMessages.WriteParse(server.Connection!, statement.ServerName, statement.Body);
-            server.Replies.Sent(
-                new PendingRequest
-                {
-                    Request = Request.Parse,
-                    IsHidden = true,
-                    Statement = statement,
-                }
-            );
+            WriteParse(server, statement);
         }
 
         if (!isSent)
@@ -78,6 +69,13 @@ internal static class ServerQuery
 
         Expect(server);
         return AwaitRowsAsync(server, null);
+    }
+
+    /// <summary>Prepares a statement without running it. The caller checks that the server has room for it.</summary>
+    internal static Task<ErrorFields?> PrepareAsync(ServerConnection server, Statement statement)
+    {
+        WriteParse(server, statement);
+        return SyncAsync(server);
     }
 
     /// <summary>Sends a statement that the server has prepared. The queue of replies does not know of it yet.</summary>
@@ -111,6 +109,20 @@ internal static class ServerQuery
     /// <summary>Reads and drops the rest of an answer that was meant for another reader.</summary>
     internal static Task<ErrorFields?> DropAnswerAsync(ServerConnection server, TimeSpan limit) =>
         AwaitAsync(server, null, limit);
+
+    private static void WriteParse(ServerConnection server, Statement statement)
+    {
+        server.Statements.Add(statement);
+        FrontendMessages.WriteParse(server.Connection!, statement.ServerName, statement.Body);
+        server.Replies.Sent(
+            new PendingRequest
+            {
+                Request = Request.Parse,
+                IsHidden = true,
+                Statement = statement,
+            }
+        );
+    }
 
     private static void Send(ServerConnection server, string sql)
     {
