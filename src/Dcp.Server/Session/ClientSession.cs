@@ -233,7 +233,7 @@ internal sealed partial class ClientSession : IDisposable
     /// </summary>
     internal bool AwaitsRequest =>
         Subscription is not null
-        || StartupValues is { AreLost: true }
+        || StartupValues is { AreLost: true } or { HasPendingReset: true }
         || UsedStatements is { Loans.View: not StatementViewState.Closed }
         || (Lease.IsUntried && Pool!.Settings.RunsUnbegun)
         || Recording is not null

@@ -19,6 +19,9 @@ internal enum ParseDependencies : byte
 
     /// <summary>The time, because a constant may contain 'now', 'today' or a similar word.</summary>
     Clock = 1 << 3,
+
+    /// <summary>The search path. The scan does not report it, because almost any text depends on it.</summary>
+    Names = 1 << 4,
 }
 
 /// <summary>Finds the <see cref="ParseDependencies"/> of a text.</summary>

@@ -22,17 +22,17 @@ internal sealed record PreparedText(
 
     /// <param name="listed">The text from pg_prepared_statements, which is the whole query that contained the
     /// PREPARE.</param>
-    /// <param name="isUnsure">The database may have read its literals with other settings.</param>
+    /// <param name="unsure">The parts that the database may have read with other settings.</param>
     internal static PreparedText Of(
         string name,
         string listed,
         KeyValuePair<string, string>[] scope,
-        bool isUnsure = false
+        ParseDependencies unsure = ParseDependencies.None
     )
     {
         var sql = Find(listed, name) ?? Quoted(listed, name);
-        var unknown = ParseDependencies.Clock | (isUnsure ? ParseDependencies.Literals : ParseDependencies.None);
-        var isPortable = (ParseDependencyScan.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard) & unknown) == 0;
+        var needs = ParseDependencies.Names | ParseDependencyScan.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard);
+        var isPortable = (needs & (ParseDependencies.Clock | unsure)) == 0;
         return new(name, sql, scope, LogicalClock.Next(), isPortable);
     }
 
@@ -77,7 +77,7 @@ internal sealed record PreparedText(
         return found is not null && count == 1 ? sql : found;
     }
 
-    private bool HasScope(KeyValuePair<string, string>[] other)
+    internal bool HasScope(KeyValuePair<string, string>[] other)
     {
         foreach (var (name, value) in other)
         {

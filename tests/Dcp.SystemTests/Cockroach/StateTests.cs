@@ -110,6 +110,22 @@ public sealed class StateTests(PostgresFixture postgres)
         }
     }
 
+    [Theory]
+    [InlineData("do $$ begin reset application_name; end $$")]
+    [InlineData("do $$ begin set application_name = 'other'; reset application_name; end $$")]
+    [InlineData("reset all; begin|select 1 / 0|commit")]
+    public async Task A_startup_value_returns_after_a_RESET_in_code_or_in_a_failed_transaction(string statements)
+    {
+        using var cluster = Cluster("v26.3.0");
+        await using var pooler = await StartAsync(cluster);
+        using var client = await LogInAsync(pooler, KeyValuePair.Create("application_name", "shop"));
+        foreach (var sql in statements.Split('|'))
+            await client.AskAsync(sql);
+
+        Assert.Equal("shop", client.Parameters["application_name"]);
+        Assert.Equal(["shop"], await client.AskAsync("select current_setting('application_name')"));
+    }
+
     /// <summary>The node refuses pg_locks, and lists a setting with another spelling of its default.</summary>
     [Theory]
     [InlineData("follow")]

@@ -46,7 +46,10 @@ internal sealed class StatementGrammar(Random random, Theme theme, Profile profi
         var (name, value) = Assignment();
         var literal = Text.Literal(value);
         var isLocal = Any("false", "false", "true");
-        return random.Next(12) switch
+        var lot = random.Next(12);
+
+        // After another client's temporary table, no function can set temp_buffers, and set_config is one.
+        return (lot is >= 5 and <= 8 && name == Setting.TempBuffers.Name ? 9 : lot) switch
         {
             0 or 1 => $"set local {name} = {literal}",
             2 => $"SET SESSION {name} TO {literal}",

@@ -146,6 +146,43 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         );
 
     [Theory]
+    [InlineData("select 1 » reset timezone")]
+    [InlineData("begin » reset all")]
+    [InlineData("begin » set timezone to default")]
+    [InlineData("begin » select reset_all()")]
+    [InlineData("set timezone = 'Europe/Paris' » reset all » set work_mem = '6MB'")]
+    public Task A_reset_late_in_a_batch_never_reports_the_value_of_the_database(string batch) =>
+        RunAsync(
+            $"""
+            {Functions}
+            a logs in with -c timezone=Asia/Tokyo -c work_mem=5MB
+            b: select 1
+            a: {batch}
+            a: select current_setting('timezone'), current_setting('work_mem')
+            """
+        );
+
+    [Theory]
+    [InlineData("prepare p as select * from item; set search_path = ''")]
+    [InlineData("set search_path = ''|begin; set local search_path = public; prepare p as select * from item; commit")]
+    [InlineData("prepare p as select * from item|set search_path = ''|prepare p as select 1; deallocate p")]
+    [InlineData("prepare p as select * from item|set search_path = ''|deallocate q; prepare p as select * from item")]
+    public Task A_prepared_statement_outlasts_a_change_of_the_search_path(string statements) =>
+        RunAsync(
+            $"""
+            admin: create table item as select 'found' as place; grant select on item to public
+            {string.Join('\n', statements.Split('|').Select(sql => $"a: {sql}"))}
+            b: begin
+            a: select name from pg_prepared_statements
+            b: commit
+            b: begin
+            a: set search_path = public
+            a: execute p
+            """,
+            poolSize: 2
+        );
+
+    [Theory]
     [InlineData("app.tenant", "''")]
     [InlineData("work_mem", "'6MB'")]
     public Task A_local_reset_of_a_startup_parameter_ends_with_its_transaction(string name, string value) =>

@@ -50,7 +50,11 @@ public sealed class PreparedTextsTests
         string sql,
         bool isUnsure,
         bool expected
-    ) => Assert.Equal(expected, PreparedText.Of("a", $"prepare a as {sql}", [], isUnsure).IsPortable);
+    )
+    {
+        var unsure = isUnsure ? ParseDependencies.Literals : ParseDependencies.None;
+        Assert.Equal(expected, PreparedText.Of("a", $"prepare a as {sql}", [], unsure).IsPortable);
+    }
 
     [Theory]
     [InlineData("deallocate a", "a")]

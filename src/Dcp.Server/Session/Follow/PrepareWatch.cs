@@ -6,20 +6,21 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The PREPARE statements of a transaction. A statement can only be prepared again elsewhere if the settings with which
-/// the database read its literals are known, and those are the settings at the end of the transaction unless they
+/// the database read its text are known, and those are the settings at the end of the transaction unless they
 /// changed around it.
 /// </summary>
 internal struct PrepareWatch
 {
     private List<string>? _names;
-    private bool _hasChanged;
-    private bool _hasLocalChange;
-    private bool _isUnsure;
+    private ParseDependencies _changed;
+    private ParseDependencies _changedLocally;
+    private ParseDependencies _unsure;
+    private bool _hasFailed;
 
     /// <summary>Notes a PREPARE in a text with these facts.</summary>
     internal void Prepares(in TextFacts facts)
     {
-        _isUnsure |= _hasLocalChange;
+        _unsure |= _changedLocally;
         _names ??= [];
         foreach (var mention in facts.Mentions)
         {
@@ -31,16 +32,18 @@ internal struct PrepareWatch
     /// <summary>Notes a change of a setting; null for any.</summary>
     internal void Changes(string? name, bool mayBeLocal)
     {
-        if (name is not null && !SettingNames.IsOfLiterals(name))
-            return;
-
-        _hasChanged = true;
-        _hasLocalChange |= mayBeLocal;
-        _isUnsure |= _names is not null;
+        var affected = AffectedBy(name);
+        _changed |= affected;
+        _changedLocally |= mayBeLocal ? affected : ParseDependencies.None;
+        _unsure |= _names is null ? ParseDependencies.None : affected;
     }
 
     /// <summary>Notes an error or a rollback, which undoes settings but not PREPARE.</summary>
-    internal void RollsBack() => _isUnsure |= _hasChanged && _names is not null;
+    internal void RollsBack()
+    {
+        if (_names is not null)
+            (_unsure, _hasFailed) = (_unsure | _changed, true);
+    }
 
     /// <summary>Applies the server's list of statements to the client and the server.</summary>
     /// <param name="before">The client's overrides before the transaction.</param>
@@ -55,21 +58,31 @@ internal struct PrepareWatch
         KeyValuePair<string, string>[] scope = server.Dialect.ListsPrepareVerbatim
             ? [.. session.Overrides.Where(PreparedText.DependsOn).Items]
             : [];
-        var isUnsure =
-            _isUnsure
-            || (
-                (seen & StateEffects.Unknown) != 0
-                && !before.Where(SettingNames.IsOfLiterals).Matches(session.Overrides.Where(SettingNames.IsOfLiterals))
-            );
+        var unsure = _unsure;
+        if ((seen & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
+        {
+            foreach (var name in before.Names.Concat(session.Overrides.Names))
+                unsure |= before[name] == session.Overrides[name] ? ParseDependencies.None : AffectedBy(name);
+        }
+
         var deallocates = (seen & (StateEffects.Deallocates | StateEffects.Discards)) != 0;
         List<PreparedText> ours = [],
             theirs = [];
         foreach (var (name, listed) in answer.Prepared)
         {
-            var text = PreparedText.Of(name, listed, scope, isUnsure);
-            var isOld = server.Prepared.Find(name)?.Sql == text.Sql && !(deallocates && _names?.Contains(name) == true);
-            ours.Add(isOld ? session.Prepared.Find(name) ?? text : text);
-            theirs.Add(isOld ? server.Prepared.Find(name)! : text);
+            var text = PreparedText.Of(name, listed, scope, unsure);
+            var old = server.Prepared.Find(name) is { } present && present.Sql == text.Sql ? present : null;
+            if (old is not null && deallocates && _names?.Contains(name) == true)
+            {
+                // After an error it is unknown whether the statement was replaced, which matters if they differ.
+                if (_hasFailed && !(old.IsPortable && old.HasScope(scope)))
+                    text = text with { IsPortable = false };
+
+                old = null;
+            }
+
+            ours.Add(old is null ? text : session.Prepared.Find(name) ?? text);
+            theirs.Add(old ?? text);
         }
 
         // A statement that this server could not prepare, perhaps because its table is missing, is still the client's.
@@ -81,4 +94,12 @@ internal struct PrepareWatch
 
         (session.Prepared, server.Prepared) = (PreparedTexts.Of(ours), PreparedTexts.Of(theirs));
     }
+
+    /// <summary>The parts of a text whose meaning depends on a setting; null for any.</summary>
+    private static ParseDependencies AffectedBy(string? name) =>
+        name is null ? ParseDependencies.Literals | ParseDependencies.Nulls | ParseDependencies.Names
+        : SettingNames.IsOfLiterals(name) ? ParseDependencies.Literals
+        : SettingNames.Is(name, SettingNames.SearchPath) ? ParseDependencies.Names
+        : PreparedText.DependsOn(name) ? ParseDependencies.Nulls
+        : ParseDependencies.None;
 }

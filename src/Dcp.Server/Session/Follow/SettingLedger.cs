@@ -49,9 +49,10 @@ internal sealed class SettingLedger
         && !_isUnconfirmed;
 
     /// <summary>After a RESET: it may be the last change of this setting. True if no entry shows the RESET.</summary>
-    internal bool MayHaveReset(string name) =>
+    /// <param name="inCode">A function may have reset it, and its entry does not tell a SET from a RESET.</param>
+    internal bool MayHaveReset(string name, bool inCode) =>
         _entries.FindLastIndex(entry => entry.Name is null || SettingNames.Is(entry.Name, name)) is >= 0 and var last
-            ? _entries[last].Kind != StepKind.Set
+            ? _entries[last].Kind != StepKind.Set || (inCode && !_entries[last].IsDirect)
             : _entries.TrueForAll(entry => entry.Kind == StepKind.Set);
 
     /// <summary>A statement or its code may have set this setting.</summary>

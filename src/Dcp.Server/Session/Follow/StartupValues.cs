@@ -29,8 +29,8 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     private string? _onlyLost;
 
     /// <summary>
-    /// The parameters that pg_settings does not list, and whose last change may be a RESET. Their values alone cannot
-    /// show that: the client may have set one to the database's default, as in SET app.tenant = ''.
+    /// The parameters whose last change may be a RESET. Their values alone cannot show that: the client may have set
+    /// one to the database's default, as in SET app.tenant = ''.
     /// </summary>
     private HashSet<string>? _reset;
 
@@ -47,6 +47,9 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     /// </summary>
     internal bool AreLost { get; private set; }
 
+    /// <summary>A statement that may reset parameters was sent, and no <see cref="Exchange"/> has ended since.</summary>
+    internal bool HasPendingReset { get; set; }
+
     /// <summary>The parameters, in the database's spelling.</summary>
     internal ParameterValues Values => values;
 
@@ -57,7 +60,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
     /// <param name="body">Empty if it has not arrived whole.</param>
     internal bool Wants(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> body, in TextFacts facts)
     {
-        if (AreLost && (server.Replies.IsBusy || CanGive(server)))
+        if (HasPendingReset || (AreLost && (server.Replies.IsBusy || CanGive(server))))
             return true;
 
         return asks && (MayReset(facts) || (type == FrontendCode.Bind && MayReset(FactsOf(body))));
@@ -102,6 +105,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
         if (facts.Details is null && !facts.CodeMayReset)
             return;
 
+        HasPendingReset |= asks && MayReset(facts);
         foreach (var step in facts.Steps)
             Note(step, dialect);
 
@@ -122,13 +126,13 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
         if (!facts.MayReset)
             return;
 
-        _mayReset = true;
         var isSole =
             isAlone
+            && !_mayReset
             && facts.Has(TextTraits.Answerable)
             && facts.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var only }]
             && (only is null || !(ParameterValues.IsRole(only) || SettingNames.Is(only, SettingNames.Encoding)));
-        _sole = isSole ? facts.Steps[0] : null;
+        (_sole, _mayReset) = (isSole ? facts.Steps[0] : null, true);
     }
 
     /// <summary>Notes a set_config with NULL, which resets a setting without a command tag that says so.</summary>
@@ -161,12 +165,13 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
 
     internal bool Has(string name) => values[name] is not null;
 
-    /// <summary>The last change of this parameter, which pg_settings does not list, may be a RESET.</summary>
+    /// <summary>The last change of this parameter may be a RESET.</summary>
     internal bool MayHaveReset(string name) => AreLost && _reset?.Contains(name) == true;
 
     /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
     internal bool IsLost(ServerConnection server, string name, string value) =>
-        MayHaveReset(name)
+        SettingNames.IsUnlisted(name)
+        && MayHaveReset(name)
         && (server.Replies.Status != TransactionStatus.Idle || _resetLocally?.Contains(name) != true)
         && (server.Defaults[name] ?? value) == value;
 
@@ -270,7 +275,7 @@ internal sealed class StartupValues(ParameterValues values, bool asks)
 
     private void NoteReset(string name)
     {
-        if (SettingNames.IsUnlisted(name) && Has(name))
+        if (Has(name))
             (_reset ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
     }
 

@@ -22,7 +22,7 @@ internal static class UnlistedSettings
             .. custom,
             .. from name in startup.Values.Names
             where !ParameterValues.IsRole(name) && !SettingNames.IsCustom(name)
-            where !startup.AreLost || ledger?.MayHaveReset(name) == false
+            where !startup.AreLost || ledger?.MayHaveReset(name, inCode: startup.MayHaveReset(name)) == false
             select name,
         ];
     }

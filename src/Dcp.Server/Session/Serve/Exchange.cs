@@ -26,6 +26,9 @@ internal static class Exchange
         var lease = session.Lease;
         var server = lease.Server!;
         var values = session.StartupValues;
+        if (MustJoin(session, server))
+            return await JoinAsync(session, server);
+
         if (
             session.Gears.NeedsNewServer
             && Prepare.TryAnotherServer(session, "temp_buffers cannot be changed", isSpoiled: true)
@@ -67,7 +70,34 @@ internal static class Exchange
             step = await RelayAsync(session, server, rerun);
         } while (step == RelayStep.NeedInput);
 
-        lease.IsInExchange = false;
+        return await FinishAsync(session, server, step);
+    }
+
+    /// <summary>
+    /// The relay has sent a RESET that the beginning of its request did not show, so an exchange takes over the rest.
+    /// </summary>
+    internal static bool MustJoin(ClientSession session, ServerConnection server) =>
+        session.StartupValues is { HasPendingReset: true }
+        && server.Replies.IsBusy
+        && session.Lease is { AskedAhead: null, AskedWithin: null, Joined: null }
+        && session.Reads is not { IsRelaying: true };
+
+    private static async Task<RelayStep> JoinAsync(ClientSession session, ServerConnection server)
+    {
+        session.Lease.IsInExchange = true;
+        session.ToServer.BeginExchange(isSent: true);
+        return await FinishAsync(session, server, await RelayAsync(session, server, rerun: null));
+    }
+
+    /// <summary>Runs the steps after the request, and tells the client of its end.</summary>
+    private static async ValueTask<RelayStep> FinishAsync(
+        ClientSession session,
+        ServerConnection server,
+        RelayStep step
+    )
+    {
+        session.Lease.IsInExchange = false;
+        session.StartupValues?.HasPendingReset = false;
         if (step != RelayStep.Answered)
             return step;
         Relay.ApplyEvents(session, server);

@@ -82,8 +82,8 @@ internal sealed class Gearbox(ClientSession session)
         return ref _facts;
     }
 
-    /// <summary>Forgets the facts of the message that was in front.</summary>
-    internal void Unread() => _isRead = false;
+    /// <summary>Forgets the message that was in front.</summary>
+    internal void Unread() => _isRead = NeedsMore = false;
 
     /// <summary>
     /// Checks whether the message in front may begin a request. False also if too little has arrived.

@@ -249,7 +249,7 @@ internal static partial class Serve
         var step = session.HasNoInput ? RelayStep.NeedInput : Relay.ToServer(session, isExchange: false);
         if (step == RelayStep.Over)
             return Next.End;
-        if (step == RelayStep.Exchange && server.IsQuiet)
+        if ((step == RelayStep.Exchange && server.IsQuiet) || Exchange.MustJoin(session, server))
             return Next.Exchange;
         if (MustSettle(session) && server.IsUsable && IsBetweenMessages(session))
             return Next.Settle;

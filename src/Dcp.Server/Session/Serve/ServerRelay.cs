@@ -430,7 +430,9 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             if (isIdle)
                 Transactions++;
             _passes = !_isExchange || !isLast;
-            if (server.OwesReports)
+
+            // An exchange that has joined a pipeline holds back the reports of earlier requests too.
+            if (server.OwesReports || _isExchange)
                 (server.OwesReports, _reconciles, _passes) = (false, _passes, false);
         }
 

@@ -246,7 +246,10 @@ internal sealed partial class StandInTransactions(StandInVersion version)
     [GeneratedRegex(@"^(re)?set\b(?!\s+(local|transaction|constraints)\b)", RegexOptions.IgnoreCase)]
     private static partial Regex ChangesSession();
 
-    [GeneratedRegex(@"^select (pg_catalog\.)?set_config\(.*,\s*'?false'?\)( is null)?$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"^select (pg_catalog\.)?set_config\(.*,\s*'?false'?\)( is null| as \w+)?$",
+        RegexOptions.IgnoreCase
+    )]
     private static partial Regex SetsConfig();
 
     [GeneratedRegex(@"^set\s+(session\s+)?crdb\.tracing\b", RegexOptions.IgnoreCase)]
